@@ -96,7 +96,7 @@ func (l *Leader) Reconfigure(group string) {
 // reconfigureLocked applies the group's current delay, backoff and order. The state must be loaded.
 func (p *partition) reconfigureLocked() {
 	c := p.config()
-	p.records.setOrdered(c.Ordered)
+	p.records.setOrdered(c.Ordered, &p.leader.copiedBytes)
 	p.delay.ms = c.DelayMs
 	if c.DelayMs == 0 {
 		p.delay = delay{}

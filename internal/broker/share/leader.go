@@ -111,6 +111,8 @@ type Leader struct {
 	running sync.WaitGroup
 	// changes numbers the changes of all partitions, so that a fetch can tell which of them came after it.
 	changes atomic.Uint64
+	// copiedBytes is the size of the copies in all key indexes, plus what their readers have reserved; see maxNodeCopiedBytes.
+	copiedBytes atomic.Int64
 	// copyMemory limits the bytes of records that are being copied to dead-letter topics. One topic can hold only half of it, so that one
 	// that is unavailable does not stop the others.
 	copyMemory *fair.Semaphore[string]

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"hash/maphash"
 	"slices"
+	"sync/atomic"
 
 	"github.com/brolga-io/brolga/internal/broker/memory"
 )
@@ -21,6 +22,8 @@ type keyIndex struct {
 	next    int64 // the first offset whose key has not been read
 	seed    maphash.Seed
 	copied  int // bytes in the copies of all entries
+	// nodeCopied is Leader.copiedBytes, which includes copied.
+	nodeCopied *atomic.Int64
 	// heads is the scratch space of link.
 	heads map[uint64]*keyEntry
 	// unreadable is the last batch whose keys could not be read, or nil. Reading it is tried again at retryMs.
@@ -53,10 +56,10 @@ const keyEntryBytes = 192
 func (e *keyEntry) size() int64 { return int64(keyEntryBytes + len(e.copy)) }
 
 // setOrdered creates or discards the index. A new one is empty, so nothing is delivered before the keys from the start offset on are read.
-func (r *records) setOrdered(ordered bool) {
+func (r *records) setOrdered(ordered bool, nodeCopied *atomic.Int64) {
 	switch {
 	case ordered && r.keys == nil:
-		r.keys = &keyIndex{seed: maphash.MakeSeed()}
+		r.keys = &keyIndex{seed: maphash.MakeSeed(), nodeCopied: nodeCopied}
 	case !ordered && r.keys != nil:
 		for i := range r.keys.entries {
 			r.keys.forget(&r.keys.entries[i])
@@ -79,12 +82,14 @@ func (x *keyIndex) put(e keyEntry) {
 		x.entries = slices.Insert(x.entries, i, e)
 	}
 	x.copied += len(e.copy)
+	x.nodeCopied.Add(int64(len(e.copy)))
 }
 
 // forget releases the memory of an entry that is about to be removed.
 func (x *keyIndex) forget(e *keyEntry) {
 	e.account.Release(e.size())
 	x.copied -= len(e.copy)
+	x.nodeCopied.Add(-int64(len(e.copy)))
 }
 
 // updateKeys removes the complete records from the index, which unblocks their successors, and those that must be read again. It notes

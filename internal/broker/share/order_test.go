@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -560,7 +561,7 @@ func TestRecordsAfterAHeldGapAreNotSkipped(t *testing.T) {
 
 func TestRecordsThatCompactionRemovesFromABatchAreNotAcquired(t *testing.T) {
 	var r records
-	r.setOrdered(true)
+	r.setOrdered(true, new(atomic.Int64))
 	var found []keyEntry
 	for offset := range int64(3) {
 		found = append(found, keyEntry{offset: offset, key: 1, hasKey: true, batchCount: 3})
@@ -604,13 +605,16 @@ func TestKeysLeaveRoomForSessionsAndAShortWindowIsReported(t *testing.T) {
 		if !a.meter.Account().Retain(total / 8) {
 			t.Error("there is no memory for another session")
 		}
+		if n := accounts.Usage().Rejections; n != 0 {
+			t.Errorf("%d rejections were counted, although every fetch succeeded", n)
+		}
 		w.expectFindings(string(health.QueueWindowFull) + " at offset 0 of partition 0")
 	})
 }
 
 func TestHeldRecordKeepsItsKeyWhenCompactionRemovesIt(t *testing.T) {
 	var r records
-	r.setOrdered(true)
+	r.setOrdered(true, new(atomic.Int64))
 	entry := func(offset int64, key uint64, batchCount int32) keyEntry {
 		return keyEntry{offset: offset, key: key, hasKey: true, batchCount: batchCount}
 	}
@@ -632,5 +636,45 @@ func TestHeldRecordKeepsItsKeyWhenCompactionRemovesIt(t *testing.T) {
 	r.addKeys([]keyEntry{entry(0, 1, 3), entry(2, 2, 3), entry(3, 3, 3)}, 4)
 	if got, want := acquire(3), []Acquired{{First: 0, Last: 0, Count: 1}, {First: 3, Last: 3, Count: 1}}; !slices.Equal(got, want) {
 		t.Errorf("%v was acquired, want %v", got, want)
+	}
+}
+
+func TestCopiesTakeOnlyAShareOfWhatTheNodeHasLeft(t *testing.T) {
+	for name, test := range map[string]struct {
+		free int64
+		sent int
+	}{
+		"plenty":               {free: maxNodeCopiedBytes, sent: 2},
+		"enough for the heads": {free: 40 * copyShare, sent: 2},
+		"little":               {free: copyShare, sent: 10},
+		"nothing":              {free: 0, sent: 10},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withOrder(t, func(w *leaderEnv) {
+				others := maxNodeCopiedBytes - test.free
+				w.l.copiedBytes.Store(others)
+				w.produceKeys("ababababab")
+				a := w.consumer("a")
+				if sent := a.sent(); len(sent) != test.sent {
+					t.Errorf("%d records were sent, want %d", len(sent), test.sent)
+				}
+				copied := int64(w.l.openPartitions()[0].records.keys.copied)
+				if copied > test.free/copyShare {
+					t.Errorf("the partition has copied %d of %d free bytes", copied, test.free)
+				}
+				if got := w.l.copiedBytes.Load() - others; got != copied {
+					t.Errorf("the node counts %d bytes, want %d", got, copied)
+				}
+
+				w.expect(a.tries(ackRange{0, 1, accept}), "2-3:1 ")
+				if err := a.close(); err != nil {
+					t.Fatal(err)
+				}
+				synctest.Wait()
+				if got := w.l.copiedBytes.Load() - others; got != 0 {
+					t.Errorf("the node still counts %d bytes", got)
+				}
+			})
+		})
 	}
 }

@@ -148,7 +148,7 @@ func (p *partition) closeLocked(reason error) {
 	}
 
 	if p.records != nil {
-		p.records.setOrdered(false) // releases the memory of the keys
+		p.records.setOrdered(false, nil) // releases the memory of the keys
 	}
 	p.closed, p.records = reason, nil
 	close(p.ended)

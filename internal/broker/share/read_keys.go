@@ -19,6 +19,10 @@ const (
 	unreadableRetryMs = 60_000
 	// maxCopiedBytes limits the copies of records in one keyIndex.
 	maxCopiedBytes = 8 << 20
+	// maxNodeCopiedBytes limits them in all indexes of a node. One index may grow only to 1/copyShare of what is free, so that stuck
+	// partitions leave some for those that come later.
+	maxNodeCopiedBytes = 192 << 20
+	copyShare          = 16
 	// minKeys is the number of keys that a share partition may have without a charge, so that it advances even if memory is short.
 	minKeys = 4
 )
@@ -48,6 +52,13 @@ func (f *fetchState) readKeys() {
 func (f *fetchState) index(claimed *claim, deadlineMs int64) {
 	reader := claimed.keys
 	reader.fetch, reader.next = f, claimed.from
+	// Concurrent readers may all have counted on the same free bytes.
+	copyRoom := int64(reader.copyRoom)
+	if f.leader.copiedBytes.Add(copyRoom) > maxNodeCopiedBytes {
+		reader.copyRoom = 0
+	}
+	defer f.leader.copiedBytes.Add(-copyRoom)
+
 	reader.reserve(f.meter.Account())
 	reader.read(claimed, deadlineMs)
 	claimed.records.Release()
@@ -96,7 +107,8 @@ type keyReader struct {
 // advances by a record.
 func (x *keyIndex) newReader(locks int64) *keyReader {
 	known := len(x.entries)
-	return &keyReader{index: x, seed: x.seed, known: known, room: 2*int(locks) - known, copyRoom: maxCopiedBytes - x.copied}
+	copyLimit := min(int(maxNodeCopiedBytes-x.nodeCopied.Load())/copyShare, maxCopiedBytes)
+	return &keyReader{index: x, seed: x.seed, known: known, room: 2*int(locks) - known, copyRoom: max(copyLimit-x.copied, 0)}
 }
 
 // reserve charges the most that the reader may keep. If that does not fit, the reader does without copies, then with fewer keys, and
@@ -114,7 +126,7 @@ func (k *keyReader) reserve(account *memory.Account) {
 		k.copyRoom = 0
 	}
 
-	account.CountRejection()
+	// This is no rejection, because the fetch succeeds. If the smaller window stops the group, it is reported as full.
 	k.room, k.copyRoom = minKeys-k.known, 0
 }
 
