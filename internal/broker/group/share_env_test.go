@@ -192,14 +192,17 @@ func (s *shareMember) has() string {
 	return (&consumer{w: s.w, owned: s.owned}).has()
 }
 
-// hundredRecords is a ListOffsets stub that reports end offset 100 for every partition.
-func hundredRecords(q *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
+// hundredRecords is a ListOffsets stub that reports the offsets 0 to 100 for every partition.
+func hundredRecords(q *wire.ListOffsetsRequest) *wire.ListOffsetsResponse { return listLogEnds(q, 0, 100) }
+
+func listLogEnds(q *wire.ListOffsetsRequest, start, end int64) *wire.ListOffsetsResponse {
+	offsets := map[int64]int64{earliestTimestamp: start, latestTimestamp: end}
 	r := &wire.ListOffsetsResponse{}
 	for _, t := range q.Topics {
 		row := wire.ListOffsetsResponseListOffsetsTopicResponse{Name: t.Name}
 		for _, p := range t.Partitions {
 			row.Partitions = append(row.Partitions, wire.ListOffsetsResponseListOffsetsPartitionResponse{
-				PartitionIndex: p.PartitionIndex, Offset: 100,
+				PartitionIndex: p.PartitionIndex, Offset: offsets[p.Timestamp],
 			})
 		}
 		r.Topics = append(r.Topics, row)

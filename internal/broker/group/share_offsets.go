@@ -11,7 +11,7 @@ import (
 // delivery. They are stored by the share coordinators.
 
 // DescribeShareGroupOffsets returns the start offsets of share groups. It supports versions 0–1; version 1 adds the
-// lag, which excludes records that have completed delivery. If no topics are given, it returns all topics for which the
+// lag, which excludes records that have completed delivery or were deleted. If no topics are given, it returns all topics for which the
 // group has state.
 func (c *Coordinator) DescribeShareGroupOffsets(req *wire.DescribeShareGroupOffsetsRequest) *wire.DescribeShareGroupOffsetsResponse {
 	resp := &wire.DescribeShareGroupOffsetsResponse{Groups: make([]wire.DescribeShareGroupOffsetsResponseGroup, len(req.Groups))}
@@ -67,12 +67,14 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 	}
 
 	found := c.opts.ShareStates.ReadSummary(query)
-	ends := c.endsOf(found, names)
+	ends := c.listOffsets(found, names, latestTimestamp, nil)
+	logStarts := c.listOffsets(found, names, earliestTimestamp, ends)
 	for _, t := range found.Results {
 		row := &out.Topics[rows[t.TopicId]]
 		for _, p := range t.Partitions {
 			offset := shareOffset(p.Partition, p.StartOffset, p.LeaderEpoch)
-			switch endOffset, known := ends[topicPartition{t.TopicId, p.Partition}]; {
+			at := topicPartition{t.TopicId, p.Partition}
+			switch endOffset, known := ends[at]; {
 			case p.ErrorCode != wire.None:
 				offset = shareOffset(p.Partition, 0, 0)
 				offset.ErrorCode, offset.ErrorMessage = p.ErrorCode, p.ErrorMessage
@@ -81,7 +83,9 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 				offset = shareOffset(p.Partition, 0, 0)
 				offset.ErrorCode, offset.ErrorMessage = endOffset.code, &message
 			case known:
-				offset.Lag = endOffset.offset - p.StartOffset - int64(p.DeliveryCompleteCount)
+				// The stored start offset passes deleted records only when a member fetches.
+				retained := max(endOffset.offset-logStarts[at].offset, 0)
+				offset.Lag = min(endOffset.offset-p.StartOffset-int64(p.DeliveryCompleteCount), retained)
 			}
 			row.Partitions = append(row.Partitions, offset)
 		}
@@ -99,23 +103,32 @@ func shareOffset(partition int32, start int64, leaderEpoch int32) wire.DescribeS
 	}
 }
 
-// endOffset is the end offset of a partition, or the error from looking it up.
-type endOffset struct {
+// listedOffset is the start or end offset of a partition's log, or the error from looking it up.
+type listedOffset struct {
 	offset int64
 	code   wire.ErrorCode
 }
 
-// endsOf fetches the end offsets of the partitions whose lag can be computed.
-func (c *Coordinator) endsOf(found *wire.ReadShareGroupStateSummaryResponse, names map[wire.UUID]string) map[topicPartition]endOffset {
+// The timestamps with which ListOffsets returns the ends of a log.
+const (
+	latestTimestamp   = -1
+	earliestTimestamp = -2
+)
+
+// listOffsets fetches an offset of each partition whose lag can be computed. It leaves out those that have failed in an earlier call,
+// so that an unreachable leader is awaited only once.
+func (c *Coordinator) listOffsets(
+	found *wire.ReadShareGroupStateSummaryResponse, names map[wire.UUID]string, timestamp int64, earlier map[topicPartition]listedOffset,
+) map[topicPartition]listedOffset {
 	req, ids := &wire.ListOffsetsRequest{ReplicaId: -1}, map[string]wire.UUID{} // -1 is the replica ID of a consumer
 	for _, t := range found.Results {
 		row := wire.ListOffsetsRequestListOffsetsTopic{Name: names[t.TopicId]}
 		for _, p := range t.Partitions {
 			// A count of -1 means that the number of completed records is unknown.
-			if p.ErrorCode == wire.None && p.StartOffset != noStartOffset && p.DeliveryCompleteCount != -1 {
-				const latest = -1
+			hasLag := p.ErrorCode == wire.None && p.StartOffset != noStartOffset && p.DeliveryCompleteCount != -1
+			if hasLag && earlier[topicPartition{t.TopicId, p.Partition}].code == wire.None {
 				row.Partitions = append(row.Partitions, wire.ListOffsetsRequestListOffsetsPartition{
-					PartitionIndex: p.Partition, CurrentLeaderEpoch: -1, Timestamp: latest,
+					PartitionIndex: p.Partition, CurrentLeaderEpoch: -1, Timestamp: timestamp,
 				})
 			}
 		}
@@ -128,13 +141,13 @@ func (c *Coordinator) endsOf(found *wire.ReadShareGroupStateSummaryResponse, nam
 	if len(req.Topics) == 0 {
 		return nil
 	}
-	ends := map[topicPartition]endOffset{}
+	listed := map[topicPartition]listedOffset{}
 	for _, t := range c.opts.ListOffsets(req).Topics {
 		for _, p := range t.Partitions {
-			ends[topicPartition{ids[t.Name], p.PartitionIndex}] = endOffset{p.Offset, p.ErrorCode}
+			listed[topicPartition{ids[t.Name], p.PartitionIndex}] = listedOffset{p.Offset, p.ErrorCode}
 		}
 	}
-	return ends
+	return listed
 }
 
 // SharedTopics returns the topics for which a share group has state. As in Kafka, an unknown group has none. It fails unless this

@@ -66,6 +66,7 @@ func (p *partition) claim(fetch *fetchState, maxBytes int, why purpose) (_ claim
 		p.reconfigureLocked()
 	}
 	p.records.startAt(start)
+	p.storeStartLocked()
 	p.noteFailuresLocked()
 	p.noticeLocked()
 
@@ -139,6 +140,14 @@ func (p *partition) planLocked(c *GroupConfig, why purpose) (planned claim, ok b
 // orderedLocked reports whether the partition is open and keeps each key in order.
 func (p *partition) orderedLocked() bool { return p.records != nil && p.records.keys != nil }
 
+// storeStartLocked writes a start offset that has passed deleted, compacted or aborted records, or markers. No acknowledgement may follow,
+// and the lag is computed from the stored offset.
+func (p *partition) storeStartLocked() {
+	if p.records != nil && p.records.start != p.records.startWritten {
+		p.writeLocked()
+	}
+}
+
 // unclaim releases the claim. If more is set, records remain, and the fetch queued after w is woken.
 func (p *partition) unclaim(w *waiter, more bool) {
 	p.mu.Lock()
@@ -149,6 +158,7 @@ func (p *partition) unclaim(w *waiter, more bool) {
 func (p *partition) unclaimLocked(w *waiter, more bool) {
 	missed := p.contended
 	p.claimed, p.contended = false, false
+	p.storeStartLocked()
 
 	// A fetch that found the partition claimed has not looked for records, so one is woken even if none are known to remain.
 	if missed {

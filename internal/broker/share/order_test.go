@@ -175,21 +175,21 @@ func TestDeletionDuringAReadKeepsTheLocks(t *testing.T) {
 func TestDeletionIsStoredBeforeTheSuccessorIsDelivered(t *testing.T) {
 	withOrder(t, func(w *leaderEnv) {
 		w.c.BackoffMs = 3_600_000
-		w.produceKeys("ab")
+		w.produceKeys("xab")
 		w.produceKeys("a")
 		a := w.consumer("a")
-		w.expect(a.tries(), "0-1:1 ")
-		w.expect(a.ack(releases(0)), "")
+		w.expect(a.tries(), "0-2:1 ") // offset 0 stays held, so the deletion does not move the start offset
+		w.expect(a.ack(releases(1)), "")
 
 		// The write of this acknowledgement has begun by the time that the fetch learns of the deletion, so it cannot confirm the fetch.
 		w.produceKeys("c")
 		w.source.beforeRead = func() {
 			synctest.Wait()
-			w.deleteBefore(2)
+			w.deleteBefore(3)
 		}
-		w.expect(a.tries(accepts(1)), "2-3:1 ")
-		if w.states.start != 2 {
-			t.Errorf("the stored start offset is %d, want 2", w.states.start)
+		w.expect(a.tries(accepts(2)), "3-4:1 ")
+		if stored := state(w.states.records[1].DeliveryState); !stored.terminal() {
+			t.Errorf("the deleted record is stored in state %d", stored)
 		}
 	})
 }

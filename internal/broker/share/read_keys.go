@@ -66,7 +66,6 @@ func (f *fetchState) index(claimed *claim, deadlineMs int64) {
 	p := claimed.partition
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.unclaimLocked(&f.waiter, false)
 
 	// The partition may have been closed, or the setting changed, while the mutex was released.
 	if p.closed == nil && p.records.keys == reader.index {
@@ -82,6 +81,7 @@ func (f *fetchState) index(claimed *claim, deadlineMs int64) {
 			p.wakeLocked(nil)
 		}
 	}
+	p.unclaimLocked(&f.waiter, false)
 	reader.account.Release(reader.reserved)
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -71,6 +72,46 @@ func TestQueueFindings(t *testing.T) {
 		defer c.runWorker("hasty", "jobs", func(*kgo.Record) bool { return false })()
 		time.Sleep(15 * time.Second)
 		h.await(health.QueueRecordsDropped, "share group hasty ")
+	})
+}
+
+func TestEmptiedQueueHasNoLag(t *testing.T) {
+	t.Parallel()
+	Run(t, 1, 3, smallShareState, func(c *Cluster) {
+		c.CreateTopic("jobs", 1)
+		c.configureQueue("workers")
+		admin := c.Admin()
+		awaitOffsets := func(start, lag int64) {
+			c.Within(time.Minute, "the group's offsets", func() error {
+				groups, err := admin.DescribeShareGroupOffsets(context.Background(), "workers")
+				if got := groups["workers"].Offsets["jobs"][0]; err == nil && (got.StartOffset != start || got.Lag != lag) {
+					return fmt.Errorf("got start offset %d and lag %d, want %d and %d", got.StartOffset, got.Lag, start, lag)
+				}
+				return err
+			})
+		}
+		deleteBefore := func(offset int64) {
+			_, err := admin.DeleteRecords(context.Background(), kadm.OffsetsList{{Topic: "jobs", At: offset}}.Offsets())
+			c.noError(err)
+		}
+
+		c.fill("jobs", 10)
+		member := c.Client(kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs"))
+		for accepted := 0; accepted < 10; {
+			accepted += member.PollFetches(context.Background()).NumRecords()
+			member.MarkAcks(kgo.AckAccept)
+		}
+		member.Close()
+
+		c.fill("jobs", 500)
+		awaitOffsets(10, 500)
+		deleteBefore(310)
+		awaitOffsets(10, 200)
+		deleteBefore(510)
+		awaitOffsets(10, 0)
+
+		defer c.runWorker("workers", "jobs", func(*kgo.Record) bool { return true })()
+		awaitOffsets(510, 0)
 	})
 }
 

@@ -4,7 +4,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/broker/replica"
 	"github.com/brolga-io/brolga/internal/broker/share"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
@@ -85,7 +84,7 @@ func (p *process) shareConfig(id string) share.GroupConfig {
 	return c
 }
 
-// listOffsets requests the end offsets of partitions from their leaders, as package node does.
+// listOffsets requests the start or end offsets of partitions from their leaders, as package node does.
 func (p *process) listOffsets(q *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
 	resp := &wire.ListOffsetsResponse{}
 	for _, t := range q.Topics {
@@ -93,15 +92,15 @@ func (p *process) listOffsets(q *wire.ListOffsetsRequest) *wire.ListOffsetsRespo
 		for _, requested := range t.Partitions {
 			out := wire.ListOffsetsResponseListOffsetsPartitionResponse{PartitionIndex: requested.PartitionIndex, ErrorCode: wire.LeaderNotAvailable}
 			if topic := p.feed.image.TopicByName(t.Name); topic != nil && topic.Partition(requested.PartitionIndex).Leader > 0 {
-				end, err := roundTrip[int64](p, topic.Partition(requested.PartitionIndex).Leader, "ends", func(to *process, reply func(any)) {
+				offset, err := roundTrip[int64](p, topic.Partition(requested.PartitionIndex).Leader, "ends", func(to *process, reply func(any)) {
 					if part, err := to.replicas.FindByID(to.feed.image, topic.ID, requested.PartitionIndex); err == nil {
-						if end, err := part.OffsetAt(replica.LatestTimestamp, false); err == nil {
-							reply(end)
+						if offset, err := part.OffsetAt(requested.Timestamp, false); err == nil {
+							reply(offset)
 						}
 					}
 				})
 				if err == nil {
-					out.Offset, out.ErrorCode = end, wire.None
+					out.Offset, out.ErrorCode = offset, wire.None
 				}
 			}
 			row.Partitions = append(row.Partitions, out)
