@@ -786,7 +786,7 @@
     - {field: 'ShareFetch\..*\.AcquiredRecords', kafka: 'null', history: 'LowWatermark:', extent: sequence}
     - {field: 'ShareFetch\.Responses', kafka: 'null', history: 'LowWatermark:', extent: sequence}
     - {field: 'Share\w+\..*ErrorCode', kafka: INVALID_RECORD_STATE, brolga: NONE, history: '(?s)AcquiredRecords.*LowWatermark:'}
-    - {field: 'DescribeShareGroupOffsets\..*\.Lag', history: '(?s)ShareFetch.*LowWatermark:|LowWatermark:.*ShareFetch'}
+    - {field: 'DescribeShareGroupOffsets\..*\.Lag', history: 'LowWatermark:'}
 - name: share-max-records
   section: Share groups
   brolga: A fetch that returns released records may leave later records to the next fetch.
