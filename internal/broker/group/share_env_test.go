@@ -193,7 +193,9 @@ func (s *shareMember) has() string {
 }
 
 // hundredRecords is a ListOffsets stub that reports the offsets 0 to 100 for every partition.
-func hundredRecords(q *wire.ListOffsetsRequest) *wire.ListOffsetsResponse { return listLogEnds(q, 0, 100) }
+func hundredRecords(q *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
+	return listLogEnds(q, 0, 100)
+}
 
 func listLogEnds(q *wire.ListOffsetsRequest, start, end int64) *wire.ListOffsetsResponse {
 	offsets := map[int64]int64{earliestTimestamp: start, latestTimestamp: end}

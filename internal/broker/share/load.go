@@ -10,6 +10,7 @@ func (p *partition) open() {
 		return
 	}
 
+	p.mu.Rules = p.checkInvariants
 	p.alarmMs = noDeadline
 	p.stopWatching = p.source.Watch(p.onLogChanged)
 	if !p.leader.spawn(p.load) {
@@ -40,6 +41,7 @@ func (p *partition) load() {
 	p.stored = storedBounds{start: loaded.startWritten, end: loaded.end}
 	p.leader.forgetFailures(p.key, found.StateEpoch, found.StartOffset)
 	p.reconfigureLocked()
+	p.storeStartLocked()
 
 	for _, w := range p.waiters {
 		w.wake()

@@ -1,9 +1,9 @@
 package share
 
 import (
-	"sync"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/invariant"
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -16,7 +16,7 @@ type partition struct {
 	source Source
 	epoch  int32
 
-	mu sync.Mutex
+	mu invariant.Mutex
 	// records is nil until the state has been read from the coordinator, and again once the partition is closed.
 	records    *records
 	stateEpoch int32
@@ -114,8 +114,8 @@ func (p *partition) leadsLocked() bool {
 
 // withoutLock releases p.mu, runs f, which may block, and reacquires p.mu.
 func (p *partition) withoutLock(f func()) {
+	defer p.mu.Lock() // first, because Unlock panics if an invariant is broken
 	p.mu.Unlock()
-	defer p.mu.Lock()
 	f()
 }
 

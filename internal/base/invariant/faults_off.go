@@ -1,0 +1,5 @@
+//go:build !faults
+
+package invariant
+
+const faultsBuild = false
