@@ -32,7 +32,7 @@
 //   - mirror moves that application to a second cluster through a mirror, with faults in both. Its invariants are listed in
 //     mirror_checks.go.
 //   - handover adds the faults that make a leader hand over.
-//   - paced gives the share group a retry backoff and a delivery delay.
+//   - paced gives the share group a delivery delay, and a retry backoff that soon reaches its maximum.
 //   - ordered makes the share group keep each key in order, also in a compacted topic and in one whose records are deleted.
 //   - ordered-tiered combines ordered and tiered.
 //   - outage cuts all or some brokers off from the controllers, alone and together with other faults.

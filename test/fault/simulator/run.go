@@ -32,7 +32,7 @@ type Run struct {
 	Handover bool
 	// Mirrored replaces the workload by one that moves to a second cluster. It excludes the three above.
 	Mirrored bool
-	// Paced gives the share group a retry backoff and a delivery delay.
+	// Paced gives the share group a delivery delay, and a retry backoff that soon reaches its maximum.
 	Paced bool
 	// Ordered makes the share group keep each key in order, gives most records a key, and adds the shortened and the compacted topic to it.
 	Ordered bool

@@ -18,12 +18,19 @@ const (
 	shareTimeout    = 2 * time.Second
 )
 
-// Share group settings of paced runs.
-const (
-	shareBackoff    = 300 * time.Millisecond // share.retry.backoff.ms
-	shareMaxBackoff = 800 * time.Millisecond // share.retry.backoff.max.ms
-	shareDelay      = 700 * time.Millisecond // share.delivery.delay.ms
-)
+// shareDelay is the share.delivery.delay.ms of paced runs.
+const shareDelay = 700 * time.Millisecond
+
+// shareBackoff returns share.retry.backoff.ms and share.retry.backoff.max.ms.
+func (r Run) shareBackoff() (first, longest time.Duration) {
+	switch {
+	case r.Paced:
+		return 300 * time.Millisecond, 800 * time.Millisecond
+	case r.Seed%5 == 0:
+		return 0, time.Minute // Kafka's behavior
+	}
+	return time.Second, time.Minute // the defaults
+}
 
 // buildShares creates the share group components, as package node does.
 func (p *process) buildShares() {
@@ -71,6 +78,8 @@ func (p *process) shareConfig(id string) share.GroupConfig {
 			return config.ResetTimestamp(reset, nowMs)
 		},
 	}
+	backoff, maxBackoff := p.w.run.shareBackoff()
+	c.BackoffMs, c.MaxBackoffMs = backoff.Milliseconds(), maxBackoff.Milliseconds()
 	if id == shareGroupID {
 		c.DeadLetters = true
 	}
@@ -78,7 +87,6 @@ func (p *process) shareConfig(id string) share.GroupConfig {
 		c.Ordered, c.Locks = true, orderedLocks
 	}
 	if id == shareGroupID && p.w.run.Paced {
-		c.BackoffMs, c.MaxBackoffMs = shareBackoff.Milliseconds(), shareMaxBackoff.Milliseconds()
 		c.DelayMs = shareDelay.Milliseconds()
 	}
 	return c

@@ -170,7 +170,8 @@ func (r *sharedRecords) acksCompleted(s *shareSession, at sharedPartition, resul
 			rec.recordState, rec.since = archived, r.w.now()
 		case releaseRecord:
 			rec.persistedCount = rec.count
-			rec.retryAt = began + min(shareBackoff<<(rec.count-1), shareMaxBackoff)*4/5 - time.Millisecond
+			backoff, maxBackoff := r.w.run.shareBackoff()
+			rec.retryAt = began + min(backoff<<(rec.count-1), maxBackoff)*4/5 - time.Millisecond
 		case renewRecord:
 			rec.until = renewedUntil
 		}
@@ -238,16 +239,14 @@ func (r *sharedRecords) one(s *shareSession, at history.Partition, h *batch.Head
 		w.fail("I29 no record skipped: %v@%d has delivery count %d for %s, but had already been delivered %d "+
 			"times", at, got.Offset, count, s.member, rec.persistedCount)
 	}
-	if w.run.Paced {
-		r.checkWaits(at, rec, got, when)
-	}
+	r.checkWaits(at, rec, got, when)
 	rec.recordState, rec.last, rec.by, rec.until, rec.count = open, when, s, when.until, count
 	rec.retryAt = 0
 }
 
 // checkWaits verifies that a record was not delivered early (I32). Only a new leader may shorten a backoff.
 func (r *sharedRecords) checkWaits(at history.Partition, rec *sharedRecord, got *batch.Record, when acquisition) {
-	if age := when.wallMs - got.Timestamp; age < shareDelay.Milliseconds() {
+	if age := when.wallMs - got.Timestamp; r.w.run.Paced && age < shareDelay.Milliseconds() {
 		r.w.fail("I32 waits: %v@%d was delivered %d ms after its timestamp", at, got.Offset, age)
 	}
 	if when.at < rec.retryAt && rec.last.leader == when.leader && rec.last.epoch == when.epoch {
