@@ -3,6 +3,7 @@ package inprocess
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -112,6 +113,36 @@ func TestEmptiedQueueHasNoLag(t *testing.T) {
 
 		defer c.runWorker("workers", "jobs", func(*kgo.Record) bool { return true })()
 		awaitOffsets(510, 0)
+	})
+}
+
+// In its closing request, franz-go releases the records that it has prefetched or that were not acknowledged.
+func TestClosingWorkerDelaysOnlyItsFailedRecords(t *testing.T) {
+	t.Parallel()
+	Run(t, 1, 3, smallShareState, func(c *Cluster) {
+		c.CreateTopic("jobs", 1)
+		c.fill("jobs", 3)
+		for _, order := range []string{"none", "key"} {
+			c.configureQueue(order, "share.retry.backoff.ms=3600000", "share.delivery.order="+order)
+			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+			defer cancel()
+
+			first := c.Client(kgo.ShareGroup(order), kgo.ConsumeTopics("jobs"))
+			first.PollRecords(ctx, 1)
+			first.MarkAcks(kgo.AckRelease)
+			c.noError(first.FlushAcks(ctx))
+			first.PollRecords(ctx, 1)
+			first.Close()
+
+			var got []string
+			next := c.Client(kgo.ShareGroup(order), kgo.ConsumeTopics("jobs"))
+			for ctx.Err() == nil {
+				next.PollFetches(ctx).EachRecord(func(r *kgo.Record) { got = append(got, fmt.Sprint(r.Offset, ":", r.DeliveryCount())) })
+			}
+			if want := []string{"1:2", "2:2"}; !slices.Equal(got, want) {
+				t.Errorf("with the order %s, the next worker got the offsets and counts %v, want %v", order, got, want)
+			}
+		}
 	})
 }
 
