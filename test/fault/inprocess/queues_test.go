@@ -58,12 +58,12 @@ func TestQueueFindings(t *testing.T) {
 	runObserved(t, smallShareState, func(c *Cluster, h *healthObserver) {
 		c.CreateTopic("jobs", 1, "retention.ms=3600000")
 		c.fill("jobs", 150)
-		c.configureQueue("hasty")
+		c.configureQueue("hasty", "share.retry.backoff.ms=0", "share.failed.records=drop")
+		c.configureQueue("failing")
 		c.configureQueue("full", "share.retry.backoff.ms=3600000", "share.partition.max.record.locks=100")
 		c.configureQueue("late", "share.delivery.delay.ms=7200000")
-		for _, group := range []string{"full", "late"} {
-			defer c.runWorker(group, "jobs", func(*kgo.Record) bool { return false })()
-		}
+		defer c.runWorker("full", "jobs", func(*kgo.Record) bool { return false })()
+		defer c.runWorker("late", "jobs", func(*kgo.Record) bool { return true })()
 		time.Sleep(15 * time.Second)
 		h.await(health.QueueWindowFull, "share group full ")
 		h.await(health.QueueRetentionShort, "share group late ")
@@ -73,6 +73,9 @@ func TestQueueFindings(t *testing.T) {
 		defer c.runWorker("hasty", "jobs", func(*kgo.Record) bool { return false })()
 		time.Sleep(15 * time.Second)
 		h.await(health.QueueRecordsDropped, "share group hasty ")
+		defer c.runWorker("failing", "jobs", func(*kgo.Record) bool { return false })()
+		time.Sleep(45 * time.Second)
+		h.await(health.QueueDeadLetters, "share group failing ")
 	})
 }
 
