@@ -63,6 +63,7 @@ func (r *records) acknowledge(owner *member, acks []ackRange, nowMs, renewedMs i
 				s.state, s.deadlineMs, s.unwritten = archived, 0, true
 			case renew:
 				s.deadlineMs = renewedMs
+				r.deadlineMs = min(r.deadlineMs, renewedMs) // the lock duration may have been lowered
 			}
 		})
 	}

@@ -387,3 +387,15 @@ func TestRecordsReplaceAnErrorFromEarlierInTheWait(t *testing.T) {
 		w.expect(<-got, "0-0:1 ")
 	})
 }
+
+func TestRenewalWithAShorterLockExpiresOnTime(t *testing.T) {
+	t.Parallel()
+	withLeader(t, func(w *leaderEnv) {
+		w.produce(1)
+		a := w.waiter("a")
+		a.receives("0-0:1 ", 0, 0)
+		w.configure(func(c *GroupConfig) { c.LockMs = 10_000 })
+		w.expect(a.poll(ackRange{0, 0, renew}), "")
+		w.waiter("b").receives("0-0:2 ", 10*time.Second, 10*time.Second)
+	})
+}
