@@ -182,8 +182,11 @@ func (s shareSender) ReadShareGroupStateSummary(
 type deadLetters struct{ p *process }
 
 // Topic implements share.DeadLetterWriter.
-func (deadLetters) Topic(string) (share.DeadLetterTopic, error) {
-	return share.DeadLetterTopic{Name: deadTopic, Copy: true, MaxBytes: config.DeadLetterMaxMessageBytes}, nil
+func (d deadLetters) Topic(string) (share.DeadLetterTopic, error) {
+	// A batch must fit into a segment.
+	segmentBytes, err := strconv.Atoi(d.p.w.spec(deadTopic).configs["internal.segment.bytes"])
+	must(err)
+	return share.DeadLetterTopic{Name: deadTopic, Copy: true, MaxBytes: segmentBytes}, nil
 }
 
 // Write implements share.DeadLetterWriter.
