@@ -37,6 +37,9 @@
 //   - Waits are never persisted. A partition without sessions stays open while it would otherwise forget one.
 //   - A new session never continues the state of a deleted group, and the leader discards that state within a minute (verify.go).
 //   - There is no polling: any event that makes records available wakes the first waiting fetch.
+//   - A failed record is complete only once its dead letter is stored, unless its group drops such records.
+//
+// checkInvariants checks the leader's rules after each step, except in a release. DESIGN.md gives the reasons for the design.
 //
 // # Concurrency
 //
