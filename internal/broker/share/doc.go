@@ -39,7 +39,7 @@
 //   - There is no polling: any event that makes records available wakes the first waiting fetch.
 //   - A failed record is complete only once its dead letter is stored, unless its group drops such records.
 //
-// checkInvariants checks the leader's rules after each step, except in a release. DESIGN.md gives the reasons for the design.
+// invariants.go checks these rules after each step, except in a release. DESIGN.md gives the reasons for the design.
 //
 // # Concurrency
 //

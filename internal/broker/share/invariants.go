@@ -33,6 +33,18 @@ func (p *partition) checkInvariants() error {
 	return r.checkKeyOrder()
 }
 
+// checkInvariants returns the first rule of doc.go that a coordinator would break by storing s after previous. Replay does not call it,
+// because Kafka's records follow other rules.
+func (s *partitionState) checkInvariants(previous *partitionState) error {
+	switch {
+	case s.leaderEpoch < previous.leaderEpoch || s.stateEpoch < previous.stateEpoch:
+		return errors.New("an epoch has decreased")
+	case s.stateEpoch == previous.stateEpoch && s.start < previous.start:
+		return errors.New("the stored start offset has decreased")
+	}
+	return nil
+}
+
 // checkKeyOrder verifies that the index has every incomplete record whose key was read, and that only the first of each key can be or
 // has been acquired. A record that was acquired before its entry was last updated may predate the setting.
 func (r *records) checkKeyOrder() error {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/invariant"
 	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -133,6 +134,7 @@ func (m *machine) initialize(op *shard.Operation, key stateKey, it *item) item {
 	}
 	if current != nil {
 		next.snapshotEpoch, next.leaderEpoch = current.snapshotEpoch+1, current.leaderEpoch
+		invariant.Check(func() error { return next.checkInvariants(current) })
 	}
 	op.Append(next.snapshot(cloned(key)))
 	return item{}
@@ -200,6 +202,7 @@ func (m *machine) change(op *shard.Operation, key stateKey, current *partitionSt
 		start: max(it.start, current.start), complete: complete,
 		createdMs: op.NowMs, writtenMs: op.NowMs,
 	}
+	invariant.Check(func() error { return next.checkInvariants(current) })
 
 	if current.updates < m.opts.Config.UpdatesPerSnapshot {
 		next.addBatches(it.batches)
