@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -171,7 +172,7 @@ func TestRestoredClusterEndsItsDependenceOnTheSource(t *testing.T) {
 			b.full.Store(false)
 			b.pass(time.Minute)
 			b.expectLog(0, 0, 1415, false)
-			if s := b.m.RestoreStatus(); s != (adminapi.RestoreStatus{SuspendedTopics: 1}) || b.held() {
+			if s := b.m.RestoreStatus(); !reflect.DeepEqual(s, adminapi.RestoreStatus{SuspendedTopics: 1}) || b.held() {
 				t.Errorf("the final status is %+v; the source is held: %v", s, b.held())
 			}
 			if n := b.log().Overview().Segments; n != 142 {
