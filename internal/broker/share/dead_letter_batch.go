@@ -8,7 +8,6 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/memory"
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/wire"
-	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // Headers of dead-letter records. Kafka has all but the last.
@@ -112,7 +111,7 @@ func (b *letterBatch) copyFromLog() error {
 	switch start := source.Log().StartOffset(); {
 	case err != nil && start > first:
 		b.identifyBefore(start)
-	case errors.Is(err, commitlog.ErrCorrupt):
+	case errors.Is(err, wire.CorruptMessage):
 		b.damage = err
 		b.identifyBefore(first + 1)
 	case err != nil:

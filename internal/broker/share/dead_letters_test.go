@@ -258,6 +258,18 @@ func (w *leaderEnv) rewriteLog(change func(stored []byte)) {
 	}
 }
 
+func TestLettersPassABatchThatIsKnownToBeCorrupt(t *testing.T) {
+	withLeader(t, func(w *leaderEnv) {
+		w.produce(2)
+		a := w.holding(1)
+		w.rewriteLog(func(stored []byte) { stored[bytes.Index(stored, []byte("value 1"))] ^= 1 })
+		w.source.log.MarkCorrupt(w.source.log.Verify(func(int) bool { return true }))
+
+		w.expect(a.ack(ackRange{0, 2, reject}), "")
+		w.expect(w.letters(), "0:=, 1:=, 2:k=value 0")
+	})
+}
+
 func TestDamagedBatchGetsLettersThatOnlyIdentify(t *testing.T) {
 	for name, damage := range map[string]func(header batch.Header, raw []byte){
 		"flipped bit": func(_ batch.Header, raw []byte) { raw[bytes.Index(raw, []byte("value 1"))+6] ^= 8 },

@@ -29,7 +29,7 @@ type Source interface {
 	Log() *commitlog.Log
 	// Read returns whole batches from offset up to the exclusive offset end: at least one, and otherwise
 	// at most maxBytes. With committedOnly it also returns their aborted transactions. For records in remote storage,
-	// it may return errDownloading or errRemoteStorage.
+	// it may return errDownloading or errRemoteStorage. A batch that is known to be corrupt yields wire.CorruptMessage.
 	Read(offset int64, maxBytes int, end int64, committedOnly bool) (Records, []commitlog.AbortedTxn, error)
 	// Sent records the number of bytes sent to a member.
 	Sent(bytes int)

@@ -2,6 +2,7 @@ package share
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -342,6 +343,9 @@ func (s *fakeSource) Read(offset int64, maxBytes int, end int64, committedOnly b
 		return s.log.ReadCommitted(offset, maxBytes, end, true)
 	}
 	records, err := s.log.Read(offset, maxBytes, end, true)
+	if errors.Is(err, commitlog.ErrCorrupt) {
+		err = wire.CorruptMessage // as from a replica
+	}
 	return records, nil, err
 }
 
