@@ -1,6 +1,9 @@
 package group
 
-import "github.com/brolga-io/brolga/internal/broker/shard"
+import (
+	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+)
 
 // sweepGroups and sweepRecords limit the groups checked and the records written in one step of offset expiration. Other
 // requests run between steps.
@@ -69,7 +72,8 @@ func (m *machine) expireGroup(id string, nowMs int64, batch *tombstones) {
 	// kept is only compared with 0. Pending offsets keep the group alive too.
 	kept := len(stored.pending)
 	for topic, partitions := range stored.offsets {
-		if group.subscribesTo(topic) || m.keptForMirror(topic, nowMs) || m.topics().RetentionSuspended(topic) {
+		tracksRedrives := id == adminapi.RedriveGroupPrefix+topic // dead letters can outlast offsets, and would be sent again
+		if tracksRedrives || group.subscribesTo(topic) || m.keptForMirror(topic, nowMs) || m.topics().RetentionSuspended(topic) {
 			kept += len(partitions)
 			continue
 		}

@@ -37,6 +37,17 @@ func TestSimpleOffsetsExpireOneByOne(t *testing.T) {
 	})
 }
 
+func TestProgressOfRedrivesDoesNotExpire(t *testing.T) {
+	withEnv(t, oneHour, func(w *testEnv) {
+		w.commit("sent-back.t", "t", 0, 1).code()
+		w.commit("sent-back.t", "u", 0, 2).code()
+		w.advance(2 * time.Hour)
+		if got := w.offsetsOf("sent-back.t"); got != "t-0=1 " {
+			t.Fatalf("offsets %s after twice the retention", got)
+		}
+	})
+}
+
 // For a group with members, the retention starts when the last member has left.
 func TestOffsetsExpireAfterGroupBecomesEmpty(t *testing.T) {
 	withEnv(t, oneHour, func(w *testEnv) {

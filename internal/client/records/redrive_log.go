@@ -18,11 +18,8 @@ import (
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/records/deadletter"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
 )
-
-// RedriveGroupPrefix is the prefix of the groups that track the redriven dead letters. No consumer joins
-// these groups, so the sampler's list of groups omits them unless they are requested by name.
-const RedriveGroupPrefix = "sent-back."
 
 // RedriveProtocolType is the protocol type with which a redrive joins such a group to lock it.
 const RedriveProtocolType = "brolga-redrive"
@@ -39,7 +36,7 @@ type RedriveLog struct {
 }
 
 // RedriveGroup returns the name of the group that stores a topic's redrive progress.
-func RedriveGroup(topic string) string { return RedriveGroupPrefix + topic }
+func RedriveGroup(topic string) string { return adminapi.RedriveGroupPrefix + topic }
 
 // awaitCoordinator repeats a request for a few seconds while the group's coordinator is starting or moving. ReadWriter.Client
 // gives up sooner than Kafka needs to create __consumer_offsets for the first group.

@@ -4,6 +4,10 @@ package adminapi
 // and topic.
 const QueueStatusOperation = "queues.status"
 
+// RedriveGroupPrefix followed by a topic's name is the group that tracks which of its dead letters were redriven. No consumer joins such a
+// group, so the sampler's list of groups omits it unless it is requested by name, and its offsets in that topic do not expire.
+const RedriveGroupPrefix = "sent-back."
+
 // MaxQueues limits the share partitions in a QueueQuery.
 const MaxQueues = 100
 

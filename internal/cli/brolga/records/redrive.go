@@ -41,7 +41,7 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 			"Kafka Streams, Spring and share groups are understood. For other records, name the destination with --to. " +
 			"The dead letters are not deleted. Every group that reads a destination receives the records again, not only the one that failed.\n\n" +
 			"Records that this command or the console has already redriven are skipped. They are tracked in the offsets of the group " +
-			"sent-back.TOPIC, which expire like those of any unused group. Only one redrive of a topic can run at a time.\n\n" + flagtype.TimeHelp,
+			"sent-back.TOPIC, which expire on Kafka, but not on brolga. Only one redrive of a topic can run at a time.\n\n" + flagtype.TimeHelp,
 		Example: "brolga redrive orders-dlq --dry-run\nbrolga redrive orders-dlq --since 2h --search TimeoutException\n\n# One record\n" +
 			"brolga redrive orders-dlq --filter 'partition == 0 && offset == 42' --yes\n\n# Dead letters that an application wrote itself\n" +
 			"brolga redrive failed-orders --to orders",

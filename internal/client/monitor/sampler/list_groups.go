@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
 )
 
 // coordinatorCheckTimeout limits checkCoordinators, so that an unresponsive broker leaves time to describe the other groups.
@@ -92,7 +93,7 @@ func (s *Sampler) addListedGroups(ctx context.Context, groups, prev *Groups) (re
 		responded = append(responded, shard.Meta.NodeID)
 		for _, listed := range shard.Resp.(*kmsg.ListGroupsResponse).Groups {
 			// The groups of redrives are omitted, unless LoadGroups was given their names.
-			redrive := strings.HasPrefix(listed.Group, records.RedriveGroupPrefix) &&
+			redrive := strings.HasPrefix(listed.Group, adminapi.RedriveGroupPrefix) &&
 				(listed.ProtocolType == "" || listed.ProtocolType == records.RedriveProtocolType)
 			if redrive && !slices.Contains(groups.requested, listed.Group) {
 				continue
