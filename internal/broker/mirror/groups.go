@@ -140,7 +140,9 @@ func (l *link) readGroupConfigs(source *client, def *metadata.Mirror, groups gro
 		}
 		source.hidesConfigured = resp.ErrorCode == wire.ClusterAuthorizationFailed
 		for _, r := range resp.ConfigResources {
-			groups[r.ResourceName] = groups[r.ResourceName] // adds the name if it is new
+			if _, known := groups[r.ResourceName]; !known {
+				groups[r.ResourceName] = groupState{}
+			}
 		}
 	}
 
