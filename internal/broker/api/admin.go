@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/brolga-io/brolga/internal/broker/share"
 	"github.com/brolga-io/brolga/internal/broker/txn"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
@@ -72,6 +73,7 @@ func adminOperations() map[string]adminHandler {
 		adminapi.TableStatusOperation:      selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).tableStatus)),
 		adminapi.LagExportOperation:        adminOperation(servedLocally, auth.Describe, (*API).lagExport),
 		adminapi.GroupWaitsOperation:       selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).groupWaits)),
+		share.ResumeOperation:              adminOperation(servedLocally, auth.ClusterAction, (*API).resumeQueue),
 		txn.SettledOperation:               adminOperation(servedLocally, auth.ClusterAction, (*API).settledTransactions),
 	}
 }

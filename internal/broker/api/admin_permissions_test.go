@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/brolga-io/brolga/internal/broker/share"
 	"github.com/brolga-io/brolga/internal/broker/txn"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
@@ -32,7 +33,7 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 			adminapi.MirrorPauseOperation, adminapi.MirrorResumeOperation, adminapi.MirrorVerifiedOperation,
 			adminapi.MirrorPromoteOperation, adminapi.MirrorFailoverOperation, adminapi.MirrorSyncGroupOperation,
 		},
-		auth.ClusterAction: {txn.SettledOperation, adminapi.RestoreSpaceOperation, adminapi.MirrorPeerOperation},
+		auth.ClusterAction: {txn.SettledOperation, adminapi.RestoreSpaceOperation, adminapi.MirrorPeerOperation, share.ResumeOperation},
 	}
 	untested := adminOperations()
 	for permission, operations := range required {

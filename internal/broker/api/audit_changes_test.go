@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/broker/share"
 	"github.com/brolga-io/brolga/internal/broker/txn"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
@@ -45,7 +46,7 @@ func TestEveryAdminOperationIsAudited(t *testing.T) {
 	exempt := []string{
 		adminapi.BackupTopicsOperation, adminapi.RestorePlanOperation, adminapi.RestoreExpiryOperation, adminapi.RestoreSpaceOperation,
 		adminapi.MirrorPeerOperation, adminapi.SchemaHighestOperation,
-		txn.SettledOperation,
+		txn.SettledOperation, share.ResumeOperation,
 		// The schema registry audits the requests that lead to these.
 		adminapi.SchemaReserveOperation, adminapi.SchemaRecordOperation, adminapi.SchemaCheckpointOperation,
 	}

@@ -3,6 +3,7 @@ package api
 import (
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/broker/share"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/health"
@@ -24,6 +25,14 @@ func (a *API) queueStatus(c *Call, query adminapi.QueueQuery) (adminapi.QueueSta
 		}
 	}
 	return adminapi.QueueStatuses{Statuses: statuses}, nil
+}
+
+// resumeQueue implements share.ResumeOperation.
+func (a *API) resumeQueue(_ *Call, u share.Unfinished) (struct{}, error) {
+	if a.Shares != nil {
+		a.Shares.Resume(u)
+	}
+	return struct{}{}, nil
 }
 
 // mayDescribeQueue does not audit a denial, because monitoring asks for whatever the caller may see.

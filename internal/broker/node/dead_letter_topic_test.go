@@ -103,7 +103,8 @@ func TestUnusableDeadLetterTopicIsRefusedWithItsRepair(t *testing.T) {
 	n.create("dlq.plain")
 	n.create("dlq.compacted", config.DeadLetterEnableKey, "true", "cleanup.policy", "compact")
 	for topic, repair := range map[string]string{
-		"dlq.missing": "--dead-letter-topic", "dlq.plain": "--dead-letter-topic", "dlq.compacted": "Set its cleanup.policy", "other": "Choose one",
+		"dlq.missing": "--dead-letter-topic", "dlq.plain": "--dead-letter-topic", "dlq.compacted": "Set its cleanup.policy",
+		"other": "Choose one",
 	} {
 		err := n.writeDeadLetter(topic)
 		if refusal, _ := errors.AsType[share.Refusal](err); !strings.Contains(string(refusal), repair) {

@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -94,4 +95,26 @@ func (d deadLetters) create(image *metadata.Image, name, source string) error {
 		}
 	}
 	return wire.LeaderNotAvailable // the new topic will have a leader shortly
+}
+
+// remindLeaders implements share.Options.Remind. It gives up at the first failure, because reminders are repeated in another order.
+func (n *Node) remindLeaders(all []share.Unfinished) {
+	for _, u := range all {
+		topic := n.publisher.Image().TopicByID(u.Topic)
+		if topic == nil || topic.Partition(u.Partition) == nil {
+			continue
+		}
+
+		switch leader := topic.Partition(u.Partition).Leader; leader {
+		case metadata.NoLeader:
+		case n.cfg.NodeID():
+			n.shares.Resume(u)
+		default:
+			arguments, _ := json.Marshal(u) // it has only a string and numbers
+			req := &wire.AdminRequest{Operation: share.ResumeOperation, Arguments: arguments}
+			if n.shareSender.send(leader, "reminders", "", req, new(wire.DocumentResponse)) != nil {
+				return
+			}
+		}
+	}
 }

@@ -38,6 +38,7 @@ func (n *Node) buildShareGroups() {
 			t := n.publisher.Image().TopicByID(topic)
 			return t != nil && t.Partition(partition) != nil
 		},
+		Remind: func(all []share.Unfinished) { go n.remindLeaders(all) },
 	})
 
 	n.shareSender = &shareSender{n: n, brokerConns: newBrokerConns(n, shareRequestTimeout)}

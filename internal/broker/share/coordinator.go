@@ -37,7 +37,9 @@ type Options struct {
 	// Partitions returns the number of partitions of __share_group_state or, before the topic
 	// exists, share.coordinator.state.topic.num.partitions.
 	Partitions func() int32
-	Log        *slog.Logger
+	// Remind passes each partition to Leader.Resume on its leader. It must not block, and may be nil.
+	Remind func([]Unfinished)
+	Log    *slog.Logger
 }
 
 // Coordinator stores the state of the share partitions whose partition of __share_group_state this broker leads. Its

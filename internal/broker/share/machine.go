@@ -33,6 +33,8 @@ type machine struct {
 	prunedTo int64
 	// missing holds the topics that were absent from the metadata at the last pruning.
 	missing map[wire.UUID]bool
+	// reminding is set while the timer of scheduleReminder runs.
+	reminding bool
 }
 
 // deletedState is a deleted share partition state.
@@ -58,6 +60,7 @@ func (m *machine) Replay(offset int64, r shard.Record) error {
 func (m *machine) Loaded(int64) {
 	m.schedulePruning()
 	m.scheduleSnapshots()
+	m.scheduleReminder()
 
 	level := slog.LevelDebug // most partitions are empty
 	if len(m.states) > 0 {
@@ -73,6 +76,7 @@ func (m *machine) Unloaded(error) {
 	m.end = 0
 	m.prunedTo = 0
 	m.missing = nil
+	m.reminding = false
 	m.deleted = map[stateKey]deletedState{}
 	m.deletedBefore = 0
 }
@@ -183,6 +187,9 @@ func (m *machine) write(op *shard.Operation, key stateKey, it *item) item {
 		return *failure
 	}
 
+	if hasArchiving(it.batches) {
+		m.scheduleReminder()
+	}
 	op.Append(m.change(op, key, current, it))
 	return item{}
 }

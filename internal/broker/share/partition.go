@@ -91,11 +91,11 @@ func (p *partition) leave(m *member) {
 	p.closeIfIdleLocked()
 }
 
-// closeIfIdleLocked closes the partition if it has no sessions, pending writes, dead letters or waits. The next session
+// closeIfIdleLocked closes a loaded partition if it has no sessions, pending writes, dead letters or waits. The next session
 // reloads it from the coordinator.
 func (p *partition) closeIfIdleLocked() {
 	idle := p.sessions == 0 && !p.writing && !p.letters.running
-	if idle && p.closed == nil && !p.tracksWaitsLocked() {
+	if idle && p.records != nil && !p.tracksWaitsLocked() {
 		p.closeLocked(wire.NotLeaderOrFollower)
 	}
 }

@@ -126,8 +126,8 @@ func (p *partition) deadLetterProblemLocked() string {
 	return ""
 }
 
-// problems reports whether dead letters are waiting, whether waiting or blocked records have filled the window, whether keys cannot be read,
-// and whether retention deletes records before they are due.
+// problems reports whether dead letters are waiting, whether waiting or blocked records have filled the window, whether keys cannot be
+// read, and whether retention deletes records before they are due.
 func (p *partition) problems(retentionMs func(topic string) int64) (all []health.QueueProblem) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

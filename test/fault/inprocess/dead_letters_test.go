@@ -83,3 +83,36 @@ func TestDeadLettersWaitForTheirTopicWithAFinding(t *testing.T) {
 		h.await(health.QueueDeadLetters, "share group g ")
 	})
 }
+
+func TestDeadLettersAreWrittenAfterARestartWithoutMembers(t *testing.T) {
+	t.Parallel()
+	Run(t, 1, 3, smallShareState, func(c *Cluster) {
+		const partitions = 3 // so that some are not led by their coordinator
+		c.CreateTopic("jobs", partitions)
+		producer := c.Client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		for partition := range int32(partitions) {
+			c.noError(producer.ProduceSync(context.Background(), &kgo.Record{Topic: "jobs", Partition: partition}).FirstErr())
+		}
+		c.configureQueue("g", "errors.deadletterqueue.topic.name=dlq.jobs")
+
+		member := c.Client(kgo.ShareGroup("g"), kgo.ConsumeTopics("jobs"))
+		for rejected := 0; rejected < partitions; {
+			for _, r := range member.PollFetches(context.Background()).Records() {
+				r.Ack(kgo.AckReject)
+				rejected++
+			}
+			c.noError(member.FlushAcks(context.Background()))
+		}
+		member.Close()
+		for _, m := range c.Members {
+			m.Kill()
+		}
+		for _, m := range c.Members {
+			m.Start()
+		}
+		c.AwaitBrokers(3)
+
+		c.CreateTopic("dlq.jobs", 1, "errors.deadletterqueue.group.enable=true")
+		c.awaitLetters(c.Client(kgo.ConsumeTopics("dlq.jobs")), partitions, "")
+	})
+}
