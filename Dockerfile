@@ -38,6 +38,8 @@ COPY deploy/image/install.sh /tmp/install.sh
 RUN /tmp/install.sh && rm /tmp/install.sh
 
 ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/kafka/bin KAFKA_HOME=/opt/kafka
+# A container starts over when its volume is deleted, so nothing remembers that the volume was formatted.
+ENV BROLGA_STATE_DIR=none
 USER appuser
 WORKDIR /home/appuser
 VOLUME ["/var/lib/kafka/data", "/etc/kafka/secrets"]

@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/launch/lab"
 	"github.com/brolga-io/brolga/internal/launch/services"
 	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
 )
 
 func main() {
@@ -65,6 +66,7 @@ func runContainerServer(args []string, prepared container.Options, stdout, stder
 
 // runContainer implements `brolga container`, providing it with the server, the console and the tools.
 func runContainer(args []string, stdout, stderr io.Writer) int {
+	_ = os.Setenv(logdir.StateDirVariable, logdir.NoStateDir) // a container starts over with its volume; the name is valid
 	return container.Run(args, container.Host{
 		Stdin: os.Stdin, Stdout: stdout, Stderr: stderr, Environ: os.Environ(), Setenv: os.Setenv,
 		Server:  runContainerServer,

@@ -1,11 +1,13 @@
 #!/bin/sh
-# Creates the data directory, which is not part of the package so that removing the package never deletes it.
+# Creates the data and state directories, which are not part of the package so that removing the package never deletes them.
 #
 # The service is not started, because the first start creates a cluster from the current configuration. It is not restarted
 # either, because the nodes of a cluster must restart one at a time.
 set -e
 
-[ -d /var/lib/brolga ] || install -d -o brolga -g brolga -m 750 /var/lib/brolga
+for dir in /var/lib/brolga /var/lib/brolga-state; do
+  [ -d $dir ] || install -d -o brolga -g brolga -m 750 $dir
+done
 
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload || true

@@ -26,6 +26,7 @@ func (n *Node) bootstrapOptions() bootstrap.Options {
 		Serve:            n.serveBootstrap,
 		Authenticate:     logins.Serve,
 		AwaitControllers: n.opts.AutoFormatted,
+		WasFormatted:     n.opts.WasFormatted,
 	}
 }
 

@@ -56,6 +56,10 @@ type Options struct {
 	ClusterID string
 	// AutoFormatted means that the caller formats empty directories at every start, as a container does.
 	AutoFormatted bool
+	// WasFormatted is passed to bootstrap.Options.WasFormatted.
+	WasFormatted bool
+	// Remember, if not nil, records that the data directories are formatted, before the node stores anything in them.
+	Remember func(dirs []string) error
 	// SecretUsers are the users whose passwords the caller sets from a Kubernetes Secret at every start.
 	SecretUsers []string
 

@@ -34,6 +34,11 @@ func (n *Node) openStorage() (err error) {
 	if n.identity.New {
 		n.log.Info("Formatted the data directories for a new cluster", "clusterId", n.clusterID, "dirs", n.cfg.LogDirs())
 	}
+	if n.opts.Remember != nil {
+		if err := n.opts.Remember(n.cfg.LogDirs()); err != nil {
+			n.log.Warn(logdir.NotRememberedWarning, "err", err)
+		}
+	}
 	n.warnIfCaseInsensitive(n.opts.FS)
 
 	if err := n.syncBeforeRegistration(); err != nil {
@@ -44,7 +49,7 @@ func (n *Node) openStorage() (err error) {
 		return err
 	}
 	n.space.Start(append(n.dirs.OnlinePaths(), n.metadata.Path))
-	return nil
+	return n.plan.StoreAgreedVoters(n.opts.FS, n.metadata.Path)
 }
 
 // logDirConfig returns the settings of the data directories.

@@ -132,8 +132,11 @@ type PeerState struct {
 	// Fingerprints holds term<<32 | CRC for up to maxFingerprints entries, starting at index First.
 	First        uint64
 	Fingerprints []uint64
-	// RestorePlan identifies the backup that a controller without a cluster ID is going to restore. It is zero otherwise.
+	// RestorePlan identifies the backup that a controller is going to restore, while it waits for the first start. It is zero otherwise.
 	RestorePlan wire.UUID
+	// BootstrapServers is the sorted controller.quorum.bootstrap.servers of an empty controller that is waiting to form a dynamic
+	// quorum. It is empty otherwise.
+	BootstrapServers string
 }
 
 // Member returns the member with the given node ID, or nil.
@@ -164,9 +167,8 @@ func (s *PeerState) Wire() *wire.RaftMessagesResponse {
 
 	ms := slices.SortedFunc(slices.Values(s.Members), byRaftID)
 	b = wire.AppendCompactString(b, string(appendConfig(nil, ms, s.Mode)))
-	if !s.RestorePlan.IsZero() {
-		b = wire.AppendUUID(b, s.RestorePlan)
-	}
+	b = wire.AppendUUID(b, s.RestorePlan)
+	b = wire.AppendCompactString(b, s.BootstrapServers)
 
 	state := &wire.RaftState{LeaderId: s.LeaderID, LastEpoch: s.LastEpoch, LastIndex: int64(s.LastIndex)}
 	return &wire.RaftMessagesResponse{State: state, Detail: b}
@@ -196,9 +198,12 @@ func decodePeerState(resp *wire.RaftMessagesResponse) (state PeerState, err erro
 	}
 
 	config := reader.CompactString()
-	// RestorePlan is sent only if it is set.
+	// Earlier releases omit the last fields.
 	if reader.Remaining() >= len(state.RestorePlan) {
 		state.RestorePlan = reader.UUID()
+	}
+	if reader.Remaining() > 0 {
+		state.BootstrapServers = reader.CompactString()
 	}
 
 	if err = reader.Err(); err == nil {

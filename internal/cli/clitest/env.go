@@ -20,6 +20,7 @@ func Env(stdin string) (env *process.Env, stdout, stderr *bytes.Buffer) {
 		Stdin: strings.NewReader(stdin), Stdout: stdout, Stderr: stderr,
 		Now:        func() time.Time { return time.Date(2026, 11, 23, 1, 2, 3, 45e6, time.UTC) },
 		Random:     func(int) int { return 4711 },
+		Getenv:     func(string) string { return "" },
 		Interrupts: func() (<-chan os.Signal, func()) { return nil, func() {} },
 	}, stdout, stderr
 }

@@ -326,20 +326,20 @@ func (c *container) prepare() error {
 		return err
 	}
 
-	if err := c.checkRestore(id); err != nil {
-		return err
-	}
-	c.println("===> Using provided cluster id " + id + " ...")
-	return c.format(id)
-}
-
-// checkRestore rejects the ID of the cluster whose backup this node is to restore. The server would reject it too, but only after
-// the directories had been formatted with it.
-func (c *container) checkRestore(id string) error {
 	cfg, err := config.LoadFrom(maps.Clone(config.Properties(c.properties)), nil, system)
 	if err != nil {
 		return err
 	}
+	if err := c.checkRestore(cfg, id); err != nil {
+		return err
+	}
+	c.println("===> Using provided cluster id " + id + " ...")
+	return c.format(cfg, id, stored)
+}
+
+// checkRestore rejects the ID of the cluster whose backup this node is to restore. The server would reject it too, but only after
+// the directories had been formatted with it.
+func (c *container) checkRestore(cfg *config.Static, id string) error {
 	plan, err := clusterrestore.ReadPlan(vfs.OS, cfg.MetadataLogDir())
 	if plan != nil && logdir.SameClusterID(plan.SourceClusterID, id) {
 		return fmt.Errorf("This node is to restore a backup of cluster %s, and cannot have that cluster's ID. Set %s to a new ID from "+
@@ -404,19 +404,22 @@ func (c *container) controllerClusterID() (string, error) {
 }
 
 // format runs kafka-storage format.
-func (c *container) format(id string) error {
+func (c *container) format(cfg *config.Static, id string, stored storedIdentity) error {
 	if err := c.findFile(); err != nil {
 		return err
 	}
 	args := []string{"kafka-storage", "format", "--ignore-formatted", "--cluster-id", id, "-c", c.file}
-	props := c.properties
-	// A controller of a dynamic quorum is formatted as its sole voter, however many bootstrap servers are listed.
-	dynamicQuorum := props["controller.quorum.voters"] == "" && props["controller.quorum.bootstrap.servers"] != ""
-	if dynamicQuorum && isOneOf("controller", c.env["KAFKA_PROCESS_ROLES"]) {
-		args = append(args, "--standalone")
+	if cfg.HasRole(config.RoleController) && len(cfg.Voters()) == 0 && !cfg.IsStandalone() {
+		// The server finds the existing quorum, or agrees on a new one with the other controllers if it has never had data.
+		args = append(args, "--no-initial-controllers")
+		if stored.clusterID == "" {
+			if err := bootstrap.MarkVotersUndecided(vfs.OS, cfg.MetadataLogDir()); err != nil {
+				return err
+			}
+		}
 	}
 
-	if isOneOf("controller", props["process.roles"]) {
+	if isOneOf("controller", c.properties["process.roles"]) {
 		for _, u := range c.scramUsers {
 			args = append(args, "--add-scram", fmt.Sprintf("%s=[name=%s,password=%s]", u.mechanism, u.name, u.password))
 		}

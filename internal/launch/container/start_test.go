@@ -120,6 +120,34 @@ func TestRunFormats(t *testing.T) {
 	}
 }
 
+// TestOnlyNewControllersMayFormADynamicQuorum verifies that no container is formatted as the only voter, and that one with data in
+// another directory does not count as empty.
+func TestOnlyNewControllersMayFormADynamicQuorum(t *testing.T) {
+	const id = "Zg7nR3vXQ0a5wBfK1mPd8A"
+	for _, hasData := range []bool{false, true} {
+		first, second := t.TempDir(), t.TempDir()
+		if hasData {
+			if err := logdir.WriteMetaProperties(vfs.OS, second, logdir.MetaProperties{Version: 1, NodeID: 1, ClusterID: id}); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		b := &fakeContainer{}
+		code := Run([]string{"run"}, b.host("CLUSTER_ID="+id, "KAFKA_LOG_DIRS="+first+","+second, "KAFKA_PROCESS_ROLES=controller",
+			"KAFKA_NODE_ID=1", "KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=a:9093,b:9093", "KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER",
+			"KAFKA_LISTENERS=CONTROLLER://:9093"))
+		if code != 0 {
+			t.Fatalf("got exit code %d, want 0\n%s", code, b.stderr.String())
+		}
+		if !strings.HasSuffix(b.calls[0], " --no-initial-controllers") {
+			t.Errorf("got the call %q, want --no-initial-controllers", b.calls[0])
+		}
+		if _, err := os.Stat(filepath.Join(first, "initial-voters-undecided")); (err == nil) == hasData {
+			t.Errorf("with data: %t; got %v when looking for the mark", hasData, err)
+		}
+	}
+}
+
 func TestRunErrors(t *testing.T) {
 	for _, args := range [][]string{
 		nil, {"walk"}, {"run", "x"}, {"run", "KAFKA_OPTS=-Djava.security.auth.login.config=/none"},

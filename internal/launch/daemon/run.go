@@ -31,6 +31,7 @@ import (
 	"github.com/brolga-io/brolga/internal/launch/host"
 	"github.com/brolga-io/brolga/internal/launch/services"
 	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
 	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
 )
 
@@ -88,7 +89,17 @@ func RunWith(args []string, opts Options, stdout, stderr io.Writer) int {
 	}
 	stopsignal.Notify(opts.Signals)
 	defer signal.Stop(opts.Signals)
-	return serve(cfg, opts, stdout, stderr, func(nodeOpts node.Options) error { return runOnce(cfg, nodeOpts, opts, func(*instance) {}) })
+
+	state := logdir.FindStateDir(os.Getenv)
+	return serve(cfg, opts, stdout, stderr, func(nodeOpts node.Options) error {
+		nodeOpts.WasFormatted = slices.ContainsFunc(cfg.LogDirs(), state.Remembers)
+		// A node that formats itself is remembered only on request, as in the packaged service. Elsewhere, deleting its directory is
+		// the usual way to start over.
+		if os.Getenv(logdir.StateDirVariable) != "" {
+			nodeOpts.Remember = state.Remember
+		}
+		return runOnce(cfg, nodeOpts, opts, func(*instance) {})
+	})
 }
 
 // serve prepares the process, calls run until no restart is required, and returns the exit code.

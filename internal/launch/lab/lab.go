@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/launch/demo"
 	"github.com/brolga-io/brolga/internal/service/console/view"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
 )
 
 // Lab is a running lab. It implements console.LabControl.
@@ -98,6 +99,7 @@ func (l *Lab) prepare() error {
 		}
 
 		format := exec.Command(l.o.Program, "kafka-storage", "format", "--cluster-id", clusterID, "--config", file, "--ignore-formatted")
+		format.Env = append(os.Environ(), logdir.StateDirVariable+"="+logdir.NoStateDir) // a lab's data is disposable
 		if out, err := format.CombinedOutput(); err != nil {
 			return fmt.Errorf("Failed to format the data directory of broker %d: %s", b.id, out)
 		}

@@ -26,7 +26,8 @@ var built struct {
 func Main(m interface{ Run() int }) {
 	dir, err := os.MkdirTemp(os.Getenv("GOTMPDIR"), "brolga-bin") // where t.TempDir creates its directories
 	if err == nil {
-		err = errors.Join(os.Setenv(diskspace.FakeVariable, dir), os.Setenv("BROLGA_CONFIG_DIR", dir)) // hides the user's profiles
+		// The last two hide the user's profiles and state directory.
+		err = errors.Join(os.Setenv(diskspace.FakeVariable, dir), os.Setenv("BROLGA_CONFIG_DIR", dir), os.Setenv("XDG_STATE_HOME", dir))
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -57,7 +57,9 @@ func Format(binary, file string, args ...string) error {
 // FormatAs is like Format, for a cluster that needs an ID of its own.
 func FormatAs(clusterID, binary, file string, args ...string) error {
 	args = append([]string{"kafka-storage", "format", "--cluster-id", clusterID, "--config", file}, args...)
-	if out, err := exec.Command(binary, args...).CombinedOutput(); err != nil {
+	format := exec.Command(binary, args...)
+	format.Env = append(os.Environ(), "BROLGA_STATE_DIR=none") // benchmarks have no Main that hides the user's state directory
+	if out, err := format.CombinedOutput(); err != nil {
 		return fmt.Errorf("failed to format the directories of %s: %w: %s", file, err, out)
 	}
 	return nil

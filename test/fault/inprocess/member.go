@@ -38,6 +38,8 @@ type Member struct {
 	// Overrides are key=value for this member's next start, and ClusterID is its CLUSTER_ID.
 	Overrides []string
 	ClusterID string
+	// WasFormatted stands for a state directory that remembers the member's data directories.
+	WasFormatted bool
 	// DescriptorLimit, unless 0, is the limit with which the next process plans. It is not enforced; see disk.mostOpen.
 	DescriptorLimit int
 
@@ -58,7 +60,8 @@ type process struct {
 	files     *vfstest.Mem
 	settings  []string
 	clusterID string
-	limit     int // see Member.DescriptorLimit
+	limit     int  // see Member.DescriptorLimit
+	formatted bool // see Member.WasFormatted
 	disk      *disk
 	ctx       context.Context // canceled when the process is asked to stop
 	cancel    context.CancelFunc
@@ -143,7 +146,7 @@ func (m *Member) start(mayExit bool) {
 		return nil
 	})
 	p.settings, p.clusterID = m.settings(), m.ClusterID
-	p.limit = m.DescriptorLimit
+	p.limit, p.formatted = m.DescriptorLimit, m.WasFormatted
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	m.proc = p
 	m.generation.Add(1)
@@ -185,7 +188,7 @@ func (p *process) runOnce(begun func()) error {
 	}
 	n, err := node.Start(p.ctx, cfg, node.Options{
 		Log: slog.New(p.m.c.log.of(p.m.ID, p.killed)), FS: p.disk, DescriptorLimit: p.limit,
-		Listen: p.listen, Dial: p.dial, Machine: p.m.bootID, ClusterID: p.clusterID, Space: p.files.Space,
+		Listen: p.listen, Dial: p.dial, Machine: p.m.bootID, ClusterID: p.clusterID, Space: p.files.Space, WasFormatted: p.formatted,
 	})
 	if err != nil {
 		return err // Start has already closed everything

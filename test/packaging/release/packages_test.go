@@ -142,6 +142,7 @@ func TestPackages(t *testing.T) {
 		t.Run(f.name, func(t *testing.T) { testLifecycle(boot(t, systemd, f.name), f) })
 	}
 	t.Run("unit", func(t *testing.T) { testUnit(boot(t, systemd, "deb")) })
+	t.Run("missing volume", func(t *testing.T) { testMissingVolume(boot(t, systemd, "deb")) })
 	t.Run("services", func(t *testing.T) { testServices(boot(t, systemd, "deb")) })
 	t.Run("completions", func(t *testing.T) {
 		m := boot(t, "sleep infinity", "deb")
@@ -229,6 +230,22 @@ func testUnit(m machine) {
 	m.await("test $(" + mainPID + ") != " + pid + "; brolga health")
 	m.run("kafka-console-consumer --topic t --partition 0 --offset 0 --max-messages 1"+bootstrap, "precious")
 	m.run("systemctl stop brolga; systemctl show --property Result brolga", "Result=success")
+}
+
+// testMissingVolume checks that the service creates a second cluster only after kafka-storage format.
+func testMissingVolume(m machine) {
+	m.run("dpkg --install /new.deb; systemctl start brolga")
+	m.await("brolga health")
+	m.run("kafka-topics --create --topic old" + bootstrap)
+
+	m.run("systemctl stop brolga; mv /var/lib/brolga /volume; systemctl start brolga")
+	m.await("journalctl --unit brolga | grep 'now empty or missing.*kafka-storage format'")
+	m.run(`systemctl stop brolga; test -z "$(ls -A /var/lib/brolga)"`)
+
+	m.run(`test -z "$(runuser -u brolga -- kafka-storage format -t "$(kafka-storage random-uuid)" -c /etc/brolga/server.properties 2>&1 \
+		>/dev/null)"; systemctl start brolga`)
+	m.await("brolga health")
+	m.run("kafka-topics --create --topic old" + bootstrap)
 }
 
 // testServices runs the standalone services next to a broker, and kills them.

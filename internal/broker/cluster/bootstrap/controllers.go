@@ -50,6 +50,9 @@ func (c controller) responded() bool {
 // hasLog reports whether the controller has a usable metadata log.
 func (c controller) hasLog() bool { return c.LastIndex > 0 && !c.Rejoining }
 
+// knowsQuorum reports whether the controller has responded, and has a usable log or a leader.
+func (c controller) knowsQuorum() bool { return c.err == nil && (c.hasLog() || c.LeaderID >= 0) }
+
 // excludes reports whether the controller belongs to the cluster and has a dynamic quorum without the node.
 func (c controller) excludes(nodeID int32, clusterID string) bool {
 	return c.hasLog() && c.ClusterID == clusterID && c.Mode.Dynamic && c.Member(nodeID) == nil

@@ -8,8 +8,10 @@
 // # Invariants
 //
 //   - One configuration never creates two clusters. Only the voter with the lowest node ID generates a cluster ID, and
-//     only after all other voters have reported that they have no data.
+//     only after all other voters have reported that they have no data. The initial voters of containers that have only
+//     controller.quorum.bootstrap.servers are chosen by the same rule.
 //   - A directory that contains logs, or belongs to another cluster or node, is never formatted.
+//   - A node that is known to have been formatted does not create a cluster because its directories are empty.
 //   - A node with a restore plan does not run in a cluster that was started without that plan.
 //   - The configuration never changes the stored voters.
 //

@@ -23,25 +23,37 @@ import (
 // restored, all voters must also have the same restore plan.
 
 // agreeOnClusterID waits until the cluster has an ID.
-func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
+func (o Options) agreeOnClusterID(ctx context.Context) (id string, err error) {
 	handler := &preClusterHandler{authenticate: o.Authenticate, state: quorum.PeerState{
 		LeaderID: -1, NodeID: o.Config.NodeID(), Members: ConfiguredVoters(o.Config), RestorePlan: o.restorePlan,
 	}}
+	err = o.awaitAgreement(ctx, handler, func(results []controller) (done bool, waitsFor string) {
+		id, waitsFor = o.chooseClusterID(byAuthority(results), handler)
+		return id != "", waitsFor
+	})
+	return id, err
+}
+
+// awaitAgreement serves the controller listeners with handler, and passes the results of querying the configured controllers to
+// decide until that is done. Meanwhile, it logs what the node waits for.
+func (o Options) awaitAgreement(
+	ctx context.Context, handler *preClusterHandler, decide func(results []controller) (done bool, waitsFor string),
+) error {
 	stop, err := o.Serve(handler)
 	if err != nil {
-		return "", err
+		return err
 	}
 	defer stop()
 
 	// The first warning is due after discoveryTimeout, and later ones after logInterval.
 	for logged := time.Now().Add(discoveryTimeout - logInterval); ; {
-		controllers := o.queryControllers(o.configuredControllers())
-		if err := o.checkJoin(controllers, ""); err != nil {
-			return "", err
+		results := o.queryAll(o.configuredControllers())
+		if err := o.checkJoin(byAuthority(results), handler.state.ClusterID); err != nil {
+			return err
 		}
-		id, waitsFor := o.chooseClusterID(controllers, handler)
-		if id != "" {
-			return id, nil
+		done, waitsFor := decide(results)
+		if done {
+			return nil
 		}
 
 		if waitsFor != "" && time.Since(logged) >= logInterval {
@@ -54,7 +66,7 @@ func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
 		}
 
 		if sched.Sleep(ctx, discoveryBackoff) != nil {
-			return "", ctx.Err()
+			return ctx.Err()
 		}
 	}
 }
@@ -120,8 +132,8 @@ func (o Options) chooseClusterID(controllers []controller, handler *preClusterHa
 	return id, ""
 }
 
-// preClusterHandler serves the controller listeners until the cluster ID has been determined. It implements
-// server.Handler.
+// preClusterHandler serves the controller listeners until the cluster ID and the initial voters have been determined. It
+// implements server.Handler.
 type preClusterHandler struct {
 	state quorum.PeerState
 	// rejoining is set when another voter has a log in which this node took part.

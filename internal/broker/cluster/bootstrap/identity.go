@@ -40,6 +40,8 @@ type Options struct {
 	ClusterID string
 	// AwaitControllers makes a node without a cluster ID wait even if no controller responds, because pods start in any order.
 	AwaitControllers bool
+	// WasFormatted means that the data directories are known to have been formatted, even if they are empty now.
+	WasFormatted bool
 	// Peer configures connections to other controllers.
 	Peer peer.Options
 	// Serve opens the controller listeners and passes their requests to h until stop is called. It is used by a voter
@@ -79,6 +81,9 @@ func Identify(ctx context.Context, opts Options) (Identity, error) {
 		return Identity{}, planErr
 	}
 
+	if err := opts.checkMissingData(ctx); err != nil {
+		return Identity{}, err
+	}
 	id, err := opts.findClusterID(ctx)
 	if err != nil {
 		return Identity{}, err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/broker/quorum"
@@ -11,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/storage/logdir"
 )
 
-// Plan describes how a node takes part in the quorum. Except for Observer, its fields correspond to those of
+// Plan describes how a node takes part in the quorum. Except for Observer, its exported fields correspond to those of
 // quorum.Options.
 type Plan struct {
 	// Observer means that the node is not one of the initial or static voters. It fetches the committed log. If it is a
@@ -21,6 +22,8 @@ type Plan struct {
 	RaftID         uint64
 	Voters         []quorum.Member
 	Static, Rejoin bool
+
+	undecided bool // the metadata directory has the mark of MarkVotersUndecided
 }
 
 // PlanQuorum decides how the node takes part in the quorum. The stored membership takes precedence over the
@@ -53,7 +56,18 @@ func PlanQuorum(ctx context.Context, opts Options, id Identity, dir MetadataDir)
 		opts.warnOfOutdatedVoters(stored.Members)
 		return Plan{Observer: true}, nil
 	case stored.Fresh():
-		return opts.planFresh(ctx, id, dir, formatted)
+		_, markErr := opts.FS.Stat(filepath.Join(dir.Path, undecidedName))
+		undecided := markErr == nil
+		// The configuration may have changed since the directory was marked.
+		if undecided && formatted == nil && len(opts.Config.Voters()) == 0 && !opts.Config.IsStandalone() {
+			if formatted, err = opts.agreeOnVoters(ctx, id, dir); err != nil {
+				return Plan{}, err
+			}
+		}
+
+		plan, err := opts.planFresh(ctx, id, dir, formatted)
+		plan.undecided = undecided
+		return plan, err
 	}
 	return opts.planMember(stored, formatted)
 }
@@ -136,7 +150,7 @@ func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, fo
 	addresses := o.configuredControllers()
 	switch {
 	case slices.ContainsFunc(formatted, func(m quorum.Member) bool { return m.NodeID == self && m.DirectoryID == dir.ID }):
-		// kafka-storage format has made this very directory an initial voter of a dynamic quorum.
+		// kafka-storage format or agreeOnVoters has made this very directory an initial voter of a dynamic quorum.
 		plan.Voters, plan.Static = formatted, false
 		for _, m := range formatted {
 			if m.NodeID != self && len(m.Endpoints) > 0 && !slices.Contains(addresses, m.Endpoints[0].Address()) {

@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/vfs"
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
 )
 
 // bootstrapName is the file in the metadata directory that holds the bootstrap records, which the first active
@@ -38,10 +39,6 @@ func (p *formatPlan) writeBootstrap(dir string) error {
 	return vfs.WriteFileAtomic(vfs.OS, filepath.Join(dir, bootstrapName), builder.Build(nil))
 }
 
-// votersName is the snapshot at offset 0. Like Kafka's tool, we store the initial controllers
-// of a dynamic quorum there (KIP-853).
-const votersName = "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint"
-
 // writeVoters writes the initial controllers. id is the directory ID of dir.
 func (p *formatPlan) writeVoters(dir string, id wire.UUID) error {
 	listener := p.static.AdvertisedControllerListeners()[0]
@@ -63,32 +60,5 @@ func (p *formatPlan) writeVoters(dir string, id wire.UUID) error {
 	for i := range voters {
 		voters[i].Endpoints[0].Name = p.static.ControllerListenerNames()[0]
 	}
-
-	path := filepath.Join(dir, votersName)
-	if err := vfs.OS.MkdirAll(filepath.Dir(path), 0o750); err != nil {
-		return err
-	}
-	return vfs.WriteFileAtomic(vfs.OS, path, votersSnapshot(voters))
-}
-
-// votersSnapshot returns a snapshot that only contains the voters.
-func votersSnapshot(voters []wire.VotersRecordVoter) []byte {
-	opts := batch.NoProducer()
-	opts.Control = true
-	builder := batch.NewBuilder(opts)
-
-	control := func(t batch.ControlType, r wire.Message) {
-		builder.Append(0, batch.AppendControlKey(nil, t), r.Append(nil, 0))
-	}
-
-	control(batch.ControlSnapshotHeader, &wire.SnapshotHeaderRecord{})
-	control(batch.ControlKRaftVersion, &wire.KRaftVersionRecord{KRaftVersion: 1})
-	control(batch.ControlKRaftVoters, &wire.VotersRecord{Voters: voters})
-	data := builder.Build(nil)
-
-	const before = 3 // number of records in the first batch
-	opts.BaseOffset = before
-	builder.Reset(opts)
-	control(batch.ControlSnapshotFooter, &wire.SnapshotFooterRecord{})
-	return append(data, builder.Build(nil)...)
+	return logdir.WriteInitialVoters(vfs.OS, dir, voters)
 }

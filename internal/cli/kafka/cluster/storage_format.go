@@ -46,7 +46,6 @@ func (s *storageArgs) runFormat(env *process.Env, given *argparse.Result) error 
 	}
 	if len(todo) == 0 {
 		env.Outln("All of the log directories are already formatted.")
-		return nil
 	}
 
 	// Write the metadata directory last, because a node is considered formatted once that directory is.
@@ -67,6 +66,10 @@ func (s *storageArgs) runFormat(env *process.Env, given *argparse.Result) error 
 		if err := plan.write(dir, id); err != nil {
 			return err
 		}
+	}
+
+	if err := logdir.FindStateDir(env.Getenv).Remember(plan.static.LogDirs()); err != nil {
+		env.Errf("Warning: %s: %v\n", logdir.NotRememberedWarning, err)
 	}
 	return nil
 }
