@@ -44,10 +44,16 @@ func (d configDescription) broker(name string) ([]configRow, error) {
 			continue
 		}
 
+		chain := broker.BrokerSynonyms(def.Name)
+		if def.Name == config.DefaultFactorKey && source == config.SourceDefault { // this default depends on the cluster
+			value = strconv.Itoa(d.c.Image.DefaultReplicationFactor(d.c.Image.Files()))
+			chain = []config.Synonym{{Name: def.Name, Value: value, Source: source}}
+		}
+
 		row := d.row(def, value, set)
 		row.ReadOnly = def.Update == config.ReadOnly
 		row.ConfigSource = int8(source)
-		d.synonyms(&row, broker.BrokerSynonyms(def.Name))
+		d.synonyms(&row, chain)
 		rows = append(rows, row)
 	}
 

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/placement"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -15,19 +16,23 @@ type assignment struct {
 	replicas, isr []int32
 }
 
-// newPlacer returns a placer for the brokers that accept replicas.
-func newPlacer(image *metadata.Image, rand *rand.Rand) *placement.Placer {
+// newPlacer returns a placer for partitions with this many replicas.
+func newPlacer(image *metadata.Image, rand *rand.Rand, replicas int) *placement.Placer {
+	// A broker in controlled shutdown is skipped if the others suffice, and is otherwise treated as fenced, like one that has completed its
+	// shutdown. Kafka always skips it, but then a rolling restart of three brokers would reject topics with the default replication factor.
+	placeable := image.PlaceableBrokers()
+	isStopping := func(b *metadata.Broker) bool { return b.InControlledShutdown && !b.Fenced }
+	if others := slices.DeleteFunc(slices.Clone(placeable), isStopping); len(others) >= replicas {
+		placeable = others
+	}
+
 	var brokers []placement.Broker
-	modes := image.BrokerModes()
-	for b := range image.Brokers() {
-		// Skip brokers in controlled shutdown. A broker that has completed its shutdown is treated as fenced.
-		stopping := b.InControlledShutdown && !b.Fenced
-		if b.HasUncordonedDir() && !stopping && !modes.Of(b.ID).Leaving() {
-			brokers = append(brokers, placement.Broker{ID: b.ID, Rack: b.Rack, Fenced: b.Fenced})
-		}
+	for _, b := range placeable {
+		brokers = append(brokers, placement.Broker{ID: b.ID, Rack: b.Rack, Fenced: b.Fenced || b.InControlledShutdown})
 	}
 
 	// A broker in maintenance is treated as fenced too, unless no other can lead.
+	modes := image.BrokerModes()
 	if slices.ContainsFunc(brokers, func(b placement.Broker) bool { return !b.Fenced && modes.Of(b.ID) != metadata.Maintenance }) {
 		for i, b := range brokers {
 			brokers[i].Fenced = b.Fenced || modes.Of(b.ID) == metadata.Maintenance
@@ -36,9 +41,17 @@ func newPlacer(image *metadata.Image, rand *rand.Rand) *placement.Placer {
 	return placement.New(brokers, rand)
 }
 
+// defaultReplicationFactor returns the replication factor of a topic that requests none. As in Kafka, the controller's own value wins.
+func (d *decision) defaultReplicationFactor() int {
+	if d.static().IsSet(config.DefaultFactorKey) {
+		return d.static().Int(config.DefaultFactorKey)
+	}
+	return d.image.DefaultReplicationFactor(d.files())
+}
+
 // place assigns new partitions to brokers.
 func (d *decision) place(partitions, replicas int) ([]assignment, *apiError) {
-	placer := newPlacer(d.image, d.Rand)
+	placer := newPlacer(d.image, d.Rand, replicas)
 	switch {
 	case replicas <= 0:
 		return nil, reject(wire.InvalidReplicationFactor,

@@ -70,7 +70,7 @@ func (d *decision) register(caller Caller, req *wire.BrokerRegistrationRequest) 
 	}
 	files := d.files()
 	files.SetBroker(req.BrokerId, features)
-	for _, warning := range files.Disagreements(d.image) {
+	for _, warning := range files.Disagreements(d.image, d.Static) {
 		d.Log.Warn(warning)
 	}
 	d.adoptFiles(files)

@@ -144,8 +144,8 @@ func (d *decision) createMirrorTopic(mirror *metadata.Mirror, req *MirrorSourceT
 
 	replicas := int(mirror.ReplicationFactor)
 	if replicas == 0 {
-		replicas = max(req.ReplicationFactor, d.static().Int("default.replication.factor"))
-		replicas = min(replicas, max(newPlacer(d.image, d.Rand).Total, 1))
+		replicas = max(req.ReplicationFactor, d.defaultReplicationFactor())
+		replicas = min(replicas, max(len(d.image.PlaceableBrokers()), 1))
 	}
 
 	topic := wire.CreateTopicsRequestCreatableTopic{Name: req.Name, NumPartitions: int32(len(req.Epochs)), ReplicationFactor: int16(replicas)}

@@ -37,7 +37,7 @@ func TestTopicsWithFewBrokers(t *testing.T) {
 		"one is fenced": {fence(3), 3, nil, wire.None, "3 of 3, 2 in sync"},
 		"all are fenced": {fence(1, 2, 3), 1, nil, wire.InvalidReplicationFactor, "Unable to replicate the partition 1 time(s): " +
 			"All brokers are currently fenced, or have all their log directories cordoned."},
-		"one shuts down":               {shutDown, 3, nil, wire.InvalidReplicationFactor, onlyTwo},
+		"one shuts down":               {shutDown, 3, nil, wire.None, "3 of 3, 2 in sync"},
 		"one shuts down, two are left": {shutDown, 2, nil, wire.None, "2 of 2, 2 in sync"},
 		"one has shut down": {func(l *partitionFixture) { shutDown(l); l.fence(1); fence(1)(l) }, 2, nil, wire.None,
 			"2 of 2, 2 in sync"},

@@ -46,7 +46,7 @@ func TestPlacementRules(t *testing.T) {
 		}
 		replicas := rapid.IntRange(1, n).Draw(t, "replicas")
 		seed := rapid.Uint64().Draw(t, "seed")
-		p := newPlacer(brokerImage(t, racks, fencedIDs...), rand.New(rand.NewPCG(seed, 1)))
+		p := newPlacer(brokerImage(t, racks, fencedIDs...), rand.New(rand.NewPCG(seed, 1)), 1)
 		for range rapid.IntRange(1, 30).Draw(t, "partitions") {
 			checkPlaced(t, p.Place(replicas), replicas, racks, fencedIDs)
 		}
@@ -96,7 +96,7 @@ func TestPlacementIsEven(t *testing.T) {
 	} {
 		for replicas := 1; replicas <= 3; replicas++ {
 			t.Run(fmt.Sprint(name, " ", replicas), func(t *testing.T) {
-				p := newPlacer(brokerImage(t, racks), rand.New(rand.NewPCG(7, 7)))
+				p := newPlacer(brokerImage(t, racks), rand.New(rand.NewPCG(7, 7)), 1)
 				leads, has := map[int32]int{}, map[int32]int{}
 				const partitions = 24_000
 				for range partitions {

@@ -83,7 +83,7 @@ func (d *decision) createRestoredTopic(broker int32, req TopicRestore) (TopicRes
 		return TopicRestored{}, apiErr
 	}
 
-	replicas := min(req.ReplicationFactor, max(newPlacer(d.image, d.Rand).Total, 1))
+	replicas := min(req.ReplicationFactor, max(len(d.image.PlaceableBrokers()), 1))
 	topic := wire.CreateTopicsRequestCreatableTopic{Name: req.Name, NumPartitions: int32(len(req.Logs)), ReplicationFactor: int16(replicas)}
 	for _, key := range slices.Sorted(maps.Keys(req.Configs)) {
 		topic.Configs = append(topic.Configs, topicConfigs(key, req.Configs[key])...)

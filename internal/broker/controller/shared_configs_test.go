@@ -101,7 +101,7 @@ func TestSafestTopicDefaultsOfTheBrokersApply(t *testing.T) {
 	if unclean, _ := decide(f.c, func(d *decision) (bool, error) { return d.electionSettings("orders").unclean, nil }); !unclean {
 		t.Error("unclean elections are disabled")
 	}
-	warnings := f.image().Files().Disagreements(f.image())
+	warnings := f.image().Files().Disagreements(f.image(), f.options().Static)
 	if len(warnings) != 3 || !strings.Contains(warnings[0], "(1 on broker 1, 2 on broker 2)") {
 		t.Errorf("the warnings are %q", warnings)
 	}
@@ -174,11 +174,11 @@ func TestSaferFileIsNotSaidToCountWhileACommandWins(t *testing.T) {
 	forEachStoredKey(t, func(f *fixture, key, weak, safe string) {
 		f.startSharing(1, key+"="+weak)
 		f.startSharing(2, key+"="+safe)
-		if warnings := f.image().Files().Disagreements(f.image()); len(warnings) != 1 {
+		if warnings := f.image().Files().Disagreements(f.image(), f.options().Static); len(warnings) != 1 {
 			f.t.Errorf("got the warnings %q, want one", warnings)
 		}
 		f.alter(clusterDefaults, key, weak)
-		if warnings := f.image().Files().Disagreements(f.image()); len(warnings) != 0 {
+		if warnings := f.image().Files().Disagreements(f.image(), f.options().Static); len(warnings) != 0 {
 			f.t.Errorf("got the warnings %q after a command, want none", warnings)
 		}
 	})

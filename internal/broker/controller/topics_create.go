@@ -158,7 +158,7 @@ func (d *decision) assign(topic *wire.CreateTopicsRequestCreatableTopic) ([]assi
 		partitions = d.static().Int("num.partitions")
 	}
 	if replicas == -1 {
-		replicas = d.static().Int("default.replication.factor")
+		replicas = d.defaultReplicationFactor()
 	}
 	if d.MaxReplicationFactor > 0 {
 		replicas = min(replicas, d.MaxReplicationFactor)

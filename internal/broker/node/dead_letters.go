@@ -68,14 +68,12 @@ func (d deadLetters) produce(topic *metadata.Topic, partition int32, batch []byt
 
 // create creates a missing dead-letter topic. It never returns nil, because the letters are still to be written.
 func (d deadLetters) create(image *metadata.Image, name, source string) error {
-	topic := wire.CreateTopicsRequestCreatableTopic{Name: name, NumPartitions: -1, ReplicationFactor: -1} // the cluster's defaults
 	// A letter takes the place of its record, so it needs as many copies.
+	copies := image.DefaultReplicationFactor(image.Files())
 	if t := image.TopicByName(source); t != nil {
-		copies := len(t.Partition(0).Replicas) - len(t.Partition(0).AddingReplicas)
-		if copies > image.WithSharedConfigs(d.n.cfg).Int("default.replication.factor") {
-			topic.ReplicationFactor = int16(copies)
-		}
+		copies = max(copies, len(t.Partition(0).Replicas)-len(t.Partition(0).AddingReplicas))
 	}
+	topic := wire.CreateTopicsRequestCreatableTopic{Name: name, NumPartitions: -1, ReplicationFactor: int16(copies)}
 
 	configs := config.DeadLetterTopicConfigs(d.n.topicSettings(image, name).RetentionMs)
 	for _, key := range slices.Sorted(maps.Keys(configs)) {

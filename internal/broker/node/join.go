@@ -70,7 +70,7 @@ func (n *Node) join(ctx context.Context) error {
 	}
 	files := n.publisher.Image().Files()
 	files.SetBroker(n.cfg.NodeID(), metadata.SharedFeatures(n.cfg))
-	for _, warning := range files.Disagreements(n.publisher.Image()) {
+	for _, warning := range files.Disagreements(n.publisher.Image(), n.cfg) {
 		n.log.Warn(warning)
 	}
 

@@ -10,12 +10,16 @@ import (
 // also the controller, so only the brokers have the controller's settings.
 const ReplacesZooKeeperKey = "controller.replaces.zookeeper"
 
+// DefaultFactorKey sets the replication factor of new topics. If no node sets it, metadata.Image.DefaultReplicationFactor applies instead
+// of the default in its definition.
+const DefaultFactorKey = "default.replication.factor"
+
 // StoredKeys must have one value on all nodes, so every cluster stores them in its metadata.
 var StoredKeys = []string{"log.durability", "min.insync.replicas"}
 
 // SharedKeys are the StoredKeys, and the keys that a controller in ZooKeeper's place takes from the brokers.
 var SharedKeys = append([]string{
-	"auto.leader.rebalance.enable", "default.replication.factor", "delete.topic.enable", "num.partitions", "unclean.leader.election.enable",
+	"auto.leader.rebalance.enable", DefaultFactorKey, "delete.topic.enable", "num.partitions", "unclean.leader.election.enable",
 }, StoredKeys...)
 
 // CompareSafety orders two canonical values of one of the SharedKeys. The safer one is greater: the larger number, false, or fsync.

@@ -35,12 +35,16 @@ func (i *Image) FollowsFiles(key string) bool {
 }
 
 // SharedFeatures returns the features with which a node advertises its file. Those of config.StoredKeys are always present, with an empty
-// value if the file does not name the key.
+// value if the file does not name the key. config.DefaultFactorKey is present only if the file names it, because its default is no number.
 func SharedFeatures(static *config.Static) (features []FeatureRange) {
 	replacesZooKeeper := static.Bool(config.ReplacesZooKeeperKey) && static.HasRole(config.RoleBroker)
 	for _, key := range config.SharedKeys {
 		name := SharedConfigPrefix + key + "="
 		switch stored := slices.Contains(config.StoredKeys, key); {
+		case key == config.DefaultFactorKey:
+			if static.IsSet(key) {
+				features = append(features, FeatureRange{Name: name + static.String(key)})
+			}
 		case stored && !static.IsSet(key):
 			features = append(features, FeatureRange{Name: name})
 		case stored || replacesZooKeeper:
@@ -117,8 +121,13 @@ func (v FileValues) String() string {
 }
 
 // Disagreements returns a warning for each key for which the files name different values, unless a value in the image overrides them.
-func (f Files) Disagreements(image *Image) (warnings []string) {
-	for _, key := range config.SharedKeys {
+func (f Files) Disagreements(image *Image, static *config.Static) (warnings []string) {
+	keys := config.StoredKeys // for the others, a KRaft controller prefers its own value
+	if static.Bool(config.ReplacesZooKeeperKey) {
+		keys = config.SharedKeys
+	}
+
+	for _, key := range keys {
 		if values := f.Values(key); len(values.Owners) > 1 && image.FollowsFiles(key) {
 			warnings = append(warnings, fmt.Sprintf("The brokers disagree on %s (%s); of these, the safer %s counts. Give all nodes "+
 				"the same value, and remove those that no longer exist with kafka-cluster unregister", key, values, values.Safest))
