@@ -91,7 +91,8 @@ func (c *check) factor() int { return min(recommendedFactor, cmp.Or(c.Brokers, r
 
 func (c *check) checkDefaultFactors(node Node) {
 	for _, key := range []string{defaultFactorKey, offsetsFactorKey, "transaction.state.log.replication.factor"} {
-		if node.Number(key) != 1 {
+		followsBrokers := key == defaultFactorKey && !node.IsSet(key) // a running broker reports the resulting number instead
+		if node.Number(key) != 1 || followsBrokers {
 			continue
 		}
 		c.add(Recommendation{

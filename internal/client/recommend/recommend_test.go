@@ -99,7 +99,10 @@ func TestChecks(t *testing.T) {
 		"safe": {safeCluster(3, nil).withTopic("t", 2, 1, 2, 3), map[string][]string{}},
 		"a stopped broker lowers nothing": {
 			safeCluster(3, nil).withTopic("t", 3, 1, 2).with(func(c *Cluster) { c.running = []int32{1} }),
-			map[string][]string{"min_isr_above_factor": {"# Start the brokers that are down first.", "cluster replication-factor 3 --all-topics"}},
+			map[string][]string{
+				"min_isr_above_factor": {"# Start the brokers that are down first.", "cluster replication-factor 3 --all-topics"},
+				"below_default_factor": {"# Start the brokers that are down first.", "cluster replication-factor 3 --all-topics"},
+			},
 		},
 		"only the affected topic gets more than three replicas": {
 			safeCluster(5, nil).withTopic("t", 4, 1, 2, 3).withTopic("u", 2, 1, 2, 3),
@@ -127,7 +130,21 @@ func TestChecks(t *testing.T) {
 					c.Nodes[i].entries = []kmsg.DescribeConfigsResponseResourceConfig{} // the brokers are running
 				}
 			}),
-			map[string][]string{"default_min_isr": {plan("1,2,3"), execute, wait}},
+			map[string][]string{"default_min_isr": {plan("1,2,3"), execute, wait}, "below_default_factor": {plan("1,2,3"), execute, wait}},
+		},
+		"a topic has fewer replicas than a new one would get": {
+			safeCluster(3, nil).withTopic("t", 1, 1, 2).withTopic("u", 1, 1, 2, 3),
+			map[string][]string{"below_default_factor": {"cluster replication-factor 3 --topic=t"}},
+		},
+		"a topic has as many replicas as configured": {
+			safeCluster(3, map[string]string{defaultFactorKey: "2"}).withTopic("t", 1, 1, 2), map[string][]string{},
+		},
+		"an internal topic follows its own setting": {
+			safeCluster(3, nil).withTopic("__consumer_offsets", 1, 1, 2).with(func(c *Cluster) { c.topics[0].Internal = true }),
+			map[string][]string{},
+		},
+		"one replica is configured": {
+			safeCluster(3, map[string]string{defaultFactorKey: "1"}), map[string][]string{"default_single_replica": nil},
 		},
 		"the offsets topic cannot be created": {safeCluster(2, nil), map[string][]string{"offsets_factor_too_high": nil}},
 		"the offsets topic exists":            {safeCluster(2, nil).withTopic("__consumer_offsets", 2, 1, 2), map[string][]string{}},

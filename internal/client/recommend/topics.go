@@ -22,6 +22,7 @@ func (c *check) checkTopics() {
 	c.checkMinISR()
 	c.checkUncleanTopics()
 	c.checkSingleReplicas()
+	c.checkBelowDefaultFactor()
 	c.checkReplicaCounts()
 
 	if len(c.manyProducers) > 0 {
@@ -127,6 +128,28 @@ func (c *check) checkSingleReplicas() {
 			Risk:     "A broker failure takes their partitions offline, and a disk failure loses data.",
 			Remedy:   fmt.Sprintf("Give all topics at least %d replicas.", c.factor()),
 			Commands: c.addReplicas(c.factor(), c.topics),
+		}
+	})
+}
+
+// checkBelowDefaultFactor reports the topics that have fewer replicas than a new one would get, as happens when brokers join later. Internal
+// topics have their own settings, and checkSingleReplicas reports the more urgent cases.
+func (c *check) checkBelowDefaultFactor() {
+	factor := 0
+	for _, node := range c.Nodes {
+		factor = max(factor, min(node.Number(defaultFactorKey), c.Brokers))
+	}
+
+	isBelow := func(topic *clusterinfo.Topic) bool {
+		return !topic.Internal && hasFewerReplicas(topic, factor) && !hasFewerReplicas(topic, 2)
+	}
+	c.addForTopics(isBelow, func(topics []*clusterinfo.Topic, names string) Recommendation {
+		return Recommendation{
+			Name:     "below_default_factor",
+			Summary:  "Topics with fewer replicas than a new topic gets: " + names,
+			Risk:     "They survive fewer failures of brokers and disks.",
+			Remedy:   fmt.Sprintf("Give them %d replicas.", factor),
+			Commands: c.addReplicas(factor, topics),
 		}
 	})
 }

@@ -92,7 +92,9 @@ func TestDoctorChecksConfigFile(t *testing.T) {
 	r.finding(t, serious, "Cannot bind listener IN")
 	r.finding(t, serious, "no.such.host.invalid:9092, which cannot be resolved")
 	r.finding(t, warning, "has two controllers")
-	r.finding(t, warning, "default.replication.factor=1")
+	if described := fmt.Sprint(r); strings.Contains(described, "default.replication.factor") {
+		t.Errorf("the file does not set default.replication.factor, but the report names it: %s", described)
+	}
 	r.finding(t, warning, "min.insync.replicas=1")
 	r.finding(t, serious, "temporary directory (/tmp/no-such-dir/data)")
 	fix := r.finding(t, serious, "unclean.leader.election.enable=true").Fix
@@ -235,7 +237,7 @@ func TestDoctorFindsOneMisadvertisedBroker(t *testing.T) {
 	if !strings.Contains(fix, "of broker 2") {
 		t.Error(fix)
 	}
-	if f := r.finding(t, warning, "default.replication.factor=1"); !slices.Equal(f.Brokers, []int32{1, 3}) {
+	if f := r.finding(t, warning, "min.insync.replicas=1"); !slices.Equal(f.Brokers, []int32{1, 3}) {
 		t.Errorf("the finding lists brokers %v, want 1 and 3", f.Brokers)
 	}
 }
