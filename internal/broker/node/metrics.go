@@ -56,6 +56,10 @@ func (n *Node) serveMetrics() error {
 
 	n.metricsHTTP.Serve(context.Background(), web.CheckLoopbackHost(hosts, hostsKey, n.metricsHandler()))
 	n.log.Info("Metrics are available at " + n.MetricsURL())
+	if n.cfg.HidesMetrics() {
+		n.log.Info("Metrics are on loopback because this node is secured, and they reveal topic and group names without a login. " +
+			"For Prometheus and the consoles of other nodes, set KAFKA_METRICS_LISTENER=http://0.0.0.0:9404 (" + metricsKey + ")")
+	}
 	return nil
 }
 

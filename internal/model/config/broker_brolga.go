@@ -116,7 +116,7 @@ var brolgaKeys = []Def{
 		Importance: Low, Own: true,
 		Doc: "Interval in milliseconds between the starts of scrubbing passes over all logs. The first pass begins when the broker starts."},
 	{Name: "metrics.listener", Type: String, Default: "http://localhost:9404", Rule: Rule{Kind: NonEmpty}, Importance: Medium, Own: true,
-		Doc: "Address of /metrics, /healthz and /readyz: http://host:port, or https (listener.name.metrics.ssl.…); none disables it."},
+		Doc: "Address of /metrics, /healthz and /readyz: http[s]://host:port, none, or auto (all interfaces, but loopback on a secured node)."},
 	{Name: "mirror.config.dir", Type: String, Default: "", Importance: Medium, Own: true,
 		Doc: "Directory with a NAME.properties file for each mirror: the source's addresses, credentials, and permitted topics and groups."},
 	{Name: "mirror.discovery.interval.ms", Type: Long, Default: "30000", Rule: Rule{Kind: Between, Min: 10, Max: 3600000},

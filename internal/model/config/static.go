@@ -30,6 +30,8 @@ type Static struct {
 	superUsers string // super.users, if an authorizer is configured
 	everyone   bool   // allow.everyone.if.no.acl.found
 
+	hidesMetrics bool // see HidesMetrics
+
 	nodeID          int32
 	roles           []Role
 	listeners       []Listener // all, including the controller's
@@ -103,6 +105,7 @@ func LoadFrom(props Properties, overrides []string, from Sources) (*Static, erro
 	if err := s.check(); err != nil {
 		return nil, err
 	}
+	s.resolveMetricsListener()
 	return s, nil
 }
 
@@ -257,6 +260,9 @@ func (s *Static) List(name string) []string { return SplitList(s.String(name)) }
 // Unknown returns the sorted keys that neither Kafka nor brolga defines. They are ignored and should be logged.
 // Obsolete keys of earlier Kafka releases are not included.
 func (s *Static) Unknown() []string { return s.unknown }
+
+// UnknownValue returns the trimmed value of one of the Unknown keys. It may be a password: do not log it.
+func (s *Static) UnknownValue(name string) string { return s.unknownValues[name] }
 
 // Set returns the keys that were set, with their canonical values, in a new map. It contains
 // passwords: do not log it.

@@ -18,6 +18,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/config/kafkaui"
 )
 
@@ -59,7 +60,7 @@ brolga health http://broker-2:9404`,
 // only holds the tools.
 func checkHealth(env *process.Env, args []string, watch time.Duration) error {
 	address := "http://localhost:9404"
-	if a := env.Getenv("KAFKA_METRICS_LISTENER"); a != "" {
+	if a := env.Getenv("KAFKA_METRICS_LISTENER"); a != "" && a != config.AutoMetricsListener {
 		address = a
 	}
 	if len(args) == 1 {
