@@ -74,16 +74,6 @@ for argument in "$@"; do
     exit 1
   fi
 done
-# A generated file opens the metrics port, but appended lines or overrides may have secured the node since.
-for argument in "$@"; do
-  [ -z "${KAFKA_METRICS_LISTENER:-}" ] && [ -f "$argument" ] && grep -qs '^# The lines above are replaced' "$argument" || continue
-  settings=$(printf '%s\n' "$@" | cat - "$argument" | sed -E '/^#/d; s/ *= */=/; s/\b(SASL_[A-Z]+):\1\b//g')
-  if [ "$(grep 'metrics\.listener=' <<<"$settings")" = metrics.listener=http://0.0.0.0:9404 ] &&
-    grep -qiE 'authorizer.class.name=.|(listeners|protocol.map)=.*SASL_|ssl.client.auth=requ' <<<"$settings"; then
-    echo "Metrics are on loopback because this node is secured. To change that, add --override metrics.listener=http://0.0.0.0:9404"
-    set -- "$@" --override metrics.listener=http://127.0.0.1:9404
-  fi
-done
 exec /usr/bin/brolga kafka-server-start "$@"
 EOF
   chmod 755 "$file"

@@ -72,9 +72,6 @@ func (c *container) launch() error {
 
 	c.println("===> Launching kafka ... ")
 	args := []string{c.file}
-	if c.properties["metrics.listener"] == privateMetrics { // a script may have secured the node after the file was written
-		args = append(args, "--override", "metrics.listener="+privateMetrics)
-	}
 	if file := c.env["BROLGA_APPLY"]; file != "" {
 		args = append(args, "--apply", file)
 	}

@@ -15,8 +15,6 @@ import (
 const (
 	dataDir          = "/var/lib/kafka/data"
 	consoleListen    = "http://0.0.0.0:8080"
-	metricsListen    = "http://0.0.0.0:9404"
-	privateMetrics   = "http://127.0.0.1:9404"
 	controllers      = "CONTROLLER"
 	zooKeeperClients = "CLIENTS"
 )
@@ -70,7 +68,7 @@ func properties(env Environ, kind Kind, node nodeContext) (map[string]string, er
 		put("console.listener", "http://127.0.0.1:8080")
 	}
 	put("console.listener", consoleListen)
-	put("metrics.listener", metricsListen)
+	put("metrics.listener", config.AutoMetricsListener)
 	if props["tables.url"] != "" {
 		put("tables.listener", "http://0.0.0.0:8181")
 	}
@@ -80,22 +78,6 @@ func properties(env Environ, kind Kind, node nodeContext) (map[string]string, er
 		put("audit.log.file", "/dev/stdout")
 	}
 	return props, nil
-}
-
-// isSecured reports whether a node has an authorizer, or a listener that authenticates.
-func isSecured(cfg *config.Static) bool {
-	names := slices.Clone(cfg.ControllerListenerNames())
-	for _, l := range cfg.Listeners() {
-		names = append(names, l.Name)
-	}
-
-	return cfg.String("authorizer.class.name") != "" || slices.ContainsFunc(names, func(name string) bool {
-		protocol := cfg.ListenerProtocol(name)
-		if protocol == config.SSL {
-			return !switchedOff(cfg.String(cfg.ListenerKey(name, "", "ssl.client.auth")))
-		}
-		return protocol != config.Plaintext
-	})
 }
 
 // isRemote reports whether other hosts can connect to a listener.
@@ -183,7 +165,7 @@ func zooKeeperProperties(env Environ, node nodeContext) (map[string]string, erro
 		"listener.security.protocol.map": controllers + ":PLAINTEXT," + zooKeeperClients + ":PLAINTEXT",
 		"log.dirs":                       node.zooKeeperDir,
 		"console.listener":               "none",
-		"metrics.listener":               metricsListen,
+		"metrics.listener":               config.AutoMetricsListener,
 	}
 
 	for _, own := range []string{"metrics.listener", "log.format"} {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 func tempFile(t *testing.T, text string) string {
@@ -169,6 +171,34 @@ func FuzzSettingsIn(f *testing.F) {
 	})
 }
 
+const metricsListen, privateMetrics = "http://0.0.0.0:9404", "http://127.0.0.1:9404"
+
+// checkMetricsListener verifies where a server with these properties and overrides serves its metrics.
+func checkMetricsListener(t *testing.T, props config.Properties, overrides []string, want string) {
+	t.Helper()
+	cfg, err := config.Load(props, overrides)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := cfg.String("metrics.listener"); got != want {
+		t.Errorf("%v with %v: got %q, want %s", props, overrides, got, want)
+	}
+	if advised := cfg.HidesMetrics(); advised != (want == privateMetrics) {
+		t.Errorf("%v with %v: the log would have advice: %t", props, overrides, advised)
+	}
+}
+
+func TestMetricsFollowSecurityThatIsAddedToAGeneratedFile(t *testing.T) {
+	t.Parallel()
+	const authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+	generated, _, err := Configuration(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkMetricsListener(t, generated, []string{authorizer}, privateMetrics)
+	checkMetricsListener(t, generated, []string{authorizer, "metrics.listener=" + metricsListen}, metricsListen)
+}
+
 func TestMetricsOfASecuredNodeArePrivate(t *testing.T) {
 	const (
 		authorizer = "KAFKA_AUTHORIZER_CLASS_NAME=org.apache.kafka.metadata.authorizer.StandardAuthorizer "
@@ -193,14 +223,9 @@ func TestMetricsOfASecuredNodeArePrivate(t *testing.T) {
 		{listeners + "PLAINTEXT,C:SASL_PLAINTEXT" + broker, privateMetrics},
 	} {
 		p, _, err := Configuration(strings.Fields(c.env))
-		if got := p["metrics.listener"]; got != c.want {
-			t.Errorf("%s: got %q (%v), want %s", c.env, got, err, c.want)
+		if err != nil {
+			t.Fatalf("%s: %v", c.env, err)
 		}
-
-		b := &fakeContainer{}
-		Run([]string{"configure"}, b.host(strings.Fields(c.env)...))
-		if advised := strings.Contains(b.stdout.String(), "set KAFKA_METRICS_LISTENER="); advised != (c.want == privateMetrics) {
-			t.Errorf("%s: the log has advice: %t", c.env, advised)
-		}
+		checkMetricsListener(t, p, nil, c.want)
 	}
 }

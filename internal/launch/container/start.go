@@ -275,14 +275,8 @@ func (c *container) readProperties() error {
 	}
 
 	// The server's own validation runs here, so that its errors can name the user's variables.
-	cfg, err := config.LoadFrom(maps.Clone(props), nil, system)
-	if err != nil {
+	if _, err := config.LoadFrom(maps.Clone(props), nil, system); err != nil {
 		return c.translation.withUserNames(err)
-	}
-	if isSecured(cfg) && propertiesOf(c.env)["metrics.listener"] == "" {
-		props["metrics.listener"] = privateMetrics
-		c.info("Metrics are on loopback because this node is secured, and they reveal topic and group names without a login. " +
-			"For Prometheus and the consoles of other nodes, set KAFKA_METRICS_LISTENER=" + metricsListen + " (metrics.listener)")
 	}
 
 	resolved, err := config.Properties(props).Resolve(system)

@@ -117,6 +117,7 @@ func TestMetricsOfASecuredNodeArePrivate(t *testing.T) {
 		"secured after configure": {steps + "configure; " + appended + steps + "launch", false},
 		"unsecured file":          {server, true},
 		"secured file":            {appended + server, false},
+		"secured brolga server":   {appended + "brolga server /etc/kafka/server.properties", false},
 		"opened file":             {appended + server + " --override metrics.listener=http://0.0.0.0:9404", true},
 	} {
 		t.Run(name, func(t *testing.T) {
