@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -62,23 +61,20 @@ func (b *Broker) newHost(s *Service) (*Host, error) {
 // isDisabled reports whether the configuration of a broker switches the service off.
 func (h *Host) isDisabled() bool { return len(h.Listeners) == 0 && !h.Service.RunsWithoutListener }
 
-// Check returns the error with which Serve would reject the configuration. It needs no running node, and changes no file.
-//
-// It only warns about the service's unknown keys, because a broker's file may have those of plugins and other programs.
+// Check rejects the configuration if Serve would, or if it has an unknown key for the service that cannot be ignored. It needs no running
+// node, and changes no file.
 func (b *Broker) Check(s *Service, listeners *security.Listeners) error {
 	h, err := b.newHost(s)
-	if err != nil || h.isDisabled() {
+	if err != nil {
 		return err
 	}
 
-	servicePrefix := strings.TrimSuffix(s.ListenerKey, "listener") // such as "http.proxy."
-	for _, key := range b.Config.Unknown() {
-		if strings.HasPrefix(key, servicePrefix) {
-			b.Log.Warn("The " + s.Name + " ignores the unknown setting " + key + "; check its spelling")
+	if !h.isDisabled() || s.Unknown.ProtectsOthers {
+		if err := b.checkUnknown(s); err != nil {
+			return err
 		}
 	}
-
-	if s.Check == nil {
+	if h.isDisabled() || s.Check == nil {
 		return nil
 	}
 	return s.Check(h, listeners)

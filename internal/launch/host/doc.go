@@ -15,8 +15,8 @@
 //
 // # Invariants
 //
-// A standalone service rejects an unknown setting that may be a protection. Config providers are resolved once, at startup, and only in
-// what the operator has configured.
+// A service rejects an unknown setting that may be a protection, also in a broker. Config providers are resolved once, at startup, and
+// only in what the operator has configured.
 //
 // # Concurrency
 //

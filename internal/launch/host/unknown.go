@@ -9,12 +9,14 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/config/kafkaui"
 )
 
 // UnknownSettings refines the rule for the settings that a service has not declared. Such a setting is rejected if it may be a
 // protection. Otherwise it is ignored with a warning, because files are shared with other programs, and Kubernetes injects variables.
 //
-// Nothing but its name says what an unknown setting is for, so the rule consists of regular expressions. Empty ones match nothing.
+// Nothing but its name says what an unknown setting is for, so the rule consists of regular expressions. They ignore case, because
+// variables such as AUTH_TYPE get pasted into files. Empty ones match nothing.
 type UnknownSettings struct {
 	// RejectAll rejects every unknown setting.
 	RejectAll bool
@@ -24,39 +26,74 @@ type UnknownSettings struct {
 	Ignore string
 	// LoginAdvice is a sentence that says how to require a login.
 	LoginAdvice string
+	// ProtectsOthers means that a broker's keys for the service also protect its other services, and so matter even if this one is off.
+	ProtectsOthers bool
 }
 
 const (
-	// Protections matches the keys that may restrict access.
-	Protections = `ssl|tls|sasl|secur|auth|acl|user|login|jaas|password|secret|extension|servlet|encoder|audit|anonymous|` +
+	// protections matches the keys that may restrict access.
+	protections = `ssl|tls|sasl|secur|auth|acl|user|login|jaas|password|secret|extension|servlet|encoder|audit|anonymous|` +
 		`(csrf\.prevention|hsts\.header|sni\..*check|dos\.filter|rate\.limit|proxy\.protocol)\.enable|` +
 		`fips|reject\.|http\.headers|connection\.limit|listener\.protocol\.map`
-	// restrictiveIfOff matches the keys that restrict something by switching it off. The upper-case names are for the console, which
-	// rejects variables in its file. Ignoring case would also reject files with which earlier releases of the other services start.
-	restrictiveIfOff = `anonymous|ANONYMOUS|dynamic\.?config|DYNAMIC_CONFIG|^api\.v\d\.enable|auto\.commit$`
+	// restrictiveIfOff matches the keys that restrict something by switching it off.
+	restrictiveIfOff = `anonymous|dynamic[._]?config|^api\.v\d\.enable|auto\.commit$`
 	// credentials matches the keys that give a service an identity at the brokers or at a schema registry.
 	credentials = `^(client|producer|consumer|admin|schema\.registry)\..*(jaas|keystore|ssl\.key\.|user\.info|token|secret)|` +
 		`^(sasl\.jaas|basic\.auth\.user|bearer\.auth)`
+	// registryClientTLS matches the keys with which Confluent's serializers connect to a registry. A broker's plugins may use them.
+	registryClientTLS = `^schema\.registry\.ssl\.((key|trust)store\.(type|location|password|key|certificates|certificate\.chain)|` +
+		`key\.password|protocol|enabled\.protocols|cipher\.suites|provider|.*\.(algorithm|implementation|factory\.class))$`
 )
 
 // check returns an error for the first of the unknown settings that cannot be ignored, or logs their names.
 func (u UnknownSettings) check(unknown config.Properties, log *slog.Logger) error {
 	keys := slices.Sorted(maps.Keys(unknown))
 	for _, key := range keys {
-		value := unknown[key]
-		asksForNothing := value == "" || (IsOff(value) && !matches(restrictiveIfOff, key))
-		isException := asksForNothing || matches(u.Ignore, key+"="+value)
-
-		switch {
-		case !isException && matches(Protections, key):
-			return fmt.Errorf("Unsupported security setting %s: check its spelling, or remove it. %s", key, u.LoginAdvice)
-		case u.RejectAll, !isException && matches(u.Reject, key):
-			return fmt.Errorf("Unsupported setting %s: check its spelling, or remove it", key)
+		if err := u.checkOne(key, key, unknown[key]); err != nil {
+			return err
 		}
 	}
 
 	if len(keys) > 0 {
 		log.Warn("These settings have no effect: " + strings.Join(keys, ", "))
+	}
+	return nil
+}
+
+// checkOne returns an error if an unknown setting cannot be ignored. name is how it was given, and key is that without a broker's prefix.
+func (u UnknownSettings) checkOne(name, key, value string) error {
+	asksForNothing := value == "" || (IsOff(value) && !matches(restrictiveIfOff, key))
+	isException := asksForNothing || matches(u.Ignore, key+"="+value)
+
+	switch {
+	case !isException && matches(protections, key):
+		return fmt.Errorf("Unsupported security setting %s: check its spelling, or remove it. %s", name, u.LoginAdvice)
+	case u.RejectAll, !isException && matches(u.Reject, key):
+		return fmt.Errorf("Unsupported setting %s: check its spelling, or remove it", name)
+	}
+	return nil
+}
+
+// checkUnknown applies a service's rule to those of a broker's unknown keys that have its prefix, such as "http.proxy.". The other
+// unknown keys may belong to plugins and other programs.
+func (b *Broker) checkUnknown(s *Service) error {
+	rule := s.Unknown
+	rule.LoginAdvice = "To require a login for a broker's services, set console.users.file"
+
+	for _, name := range b.Config.Unknown() {
+		value := b.Config.UnknownValue(name)
+		dotted := strings.ReplaceAll(strings.ToLower(name), "_", ".")
+		key, hasPrefix := strings.CutPrefix(dotted, strings.TrimSuffix(s.ListenerKey, "listener"))
+		if !hasPrefix {
+			continue
+		}
+
+		asVariable := strings.ToUpper(strings.ReplaceAll(name, ".", "_")) + "=" + value
+		isForeign := kafkaui.Injected().MatchString(asVariable) || matches(registryClientTLS, name)
+		if err := rule.checkOne(name, key, value); err != nil && !isForeign {
+			return err
+		}
+		b.Log.Warn("The " + s.Name + " ignores the unknown setting " + name + "; check its spelling")
 	}
 	return nil
 }
@@ -78,5 +115,5 @@ func IsOff(value string) bool {
 }
 
 func matches(pattern, text string) bool {
-	return pattern != "" && regexp.MustCompile(pattern).MatchString(text)
+	return pattern != "" && regexp.MustCompile("(?i)"+pattern).MatchString(text)
 }

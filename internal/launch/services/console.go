@@ -58,9 +58,9 @@ func Console() *host.Service {
 		ListenerKey: ConsoleKey, DefaultListener: "http://localhost:8080", HasBasePath: true, RunsOnControllers: true,
 
 		Unknown: host.UnknownSettings{
-			// This ignores case, because variables such as AUTH_TYPE get pasted into the file.
-			Reject:      `(?i)(^|[._-])read|readonly|oidc|allowed|dynamic|rbac|mask|` + host.Protections,
-			LoginAdvice: "The settings for the brokers are client.*, and users.file requires a login",
+			Reject:         `(^|[._-])read|readonly|oidc|allowed|dynamic|rbac|mask`,
+			ProtectsOthers: true,
+			LoginAdvice:    "The settings for the brokers are client.*, and users.file requires a login",
 		},
 
 		ClusterFlags: []host.Flag{

@@ -47,7 +47,7 @@ func Proxy() *host.Service {
 			Reject: `^api\.|rate\.limit|dos\.filter|serializer|partitioner|interceptor|subject\.name|auto\.commit|transactional`,
 			// The proxy has both APIs and commits automatically. Certificates do not identify its callers, and Confluent's monitoring
 			// interceptors do not change records.
-			Ignore: confluentHarmless + `|^(api\.v[23]\.enable|consumer\.enable\.auto\.commit)=(?i:true)$|^ssl\.principal\.mapping\.rules=|` +
+			Ignore: confluentHarmless + `|^(api\.v[23]\.enable|consumer\.enable\.auto\.commit)=true$|^ssl\.principal\.mapping\.rules=|` +
 				`^(producer|consumer)\.interceptor\.classes=io\.confluent\.monitoring\.[^,]*$`,
 			LoginAdvice: "To require a login, set client.security.protocol to SASL_SSL or SASL_PLAINTEXT",
 		},

@@ -25,6 +25,15 @@ var unknownSettings = map[string]bool{
 	"allow.anonymus.users=true":    true,
 	"anonymous.access=false":       true,
 	"audit.file=/audit":            true,
+
+	// Variables get pasted into files.
+	"AUTH_TYPE=LOGIN_FORM":          true,
+	"SPRING_SECURITY_USER_NAME=ada": true,
+	"ALLOW_ANONYMOUS=false":         true,
+	"CLIENT_SECRET=x":               true,
+	"Users.File=/users":             true,
+	"auth.allowAnonymous=false":     true,
+	"REQUIRE_LOGIN=false":           false,
 }
 
 // checkUnknown verifies that a service either refuses a key or warns about it.
@@ -53,13 +62,8 @@ func TestUnknownSettingsOfStandaloneServices(t *testing.T) {
 func TestUnknownSettingsThatOneServiceRefuses(t *testing.T) {
 	for setting, refusedBy := range map[string]string{
 		"readonly=true":                    ConsoleKey,
-		"AUTH_TYPE=LOGIN_FORM":             ConsoleKey, // the variables of Kafka UI do not belong in the file
-		"SPRING_SECURITY_USER_NAME=ada":    ConsoleKey,
-		"ALLOW_ANONYMOUS=false":            ConsoleKey,
-		"CLIENT_SECRET=x":                  ConsoleKey,
 		"DYNAMIC_CONFIG_ENABLED=false":     ConsoleKey,
-		"auth.allowAnonymous=false":        CatalogKey, // which refuses every unknown key; the others start with this one
-		"Users.File=/users":                ConsoleKey,
+		"Schema.Providers=com.example.A":   RegistryKey,
 		"schema.providers=com.example.A":   RegistryKey,
 		"producer.partitioner.class=a.Odd": ProxyKey,
 	} {
@@ -131,27 +135,61 @@ func TestConsoleStartsWithTheVariablesThatKubernetesInjects(t *testing.T) {
 	}
 }
 
-// A broker's file may have the keys of plugins and other programs, so an unknown key never keeps it from starting.
-func TestBrokerOnlyWarnsAboutUnknownSettings(t *testing.T) {
-	for setting := range unknownSettings {
-		forEachService(t, setting, func(t *testing.T, service *host.Service) {
-			prefixed := strings.TrimSuffix(service.ListenerKey, "listener") + setting
-			cfg, err := config.Load(config.Standalone(), []string{
-				service.ListenerKey + "=http://localhost:0", prefixed, setting, "schema.registry.basic.auth.user.info=ada:pw",
-			})
-			if err != nil {
-				t.Fatal(err)
-			}
+// checkInBroker returns what a broker with these settings logs or fails with when it checks a service, and whether it fails.
+func checkInBroker(t *testing.T, service *host.Service, settings ...string) (output string, refused bool) {
+	t.Helper()
+	cfg, err := config.Load(config.Standalone(), settings)
+	if err != nil {
+		t.Fatal(err)
+	}
 
-			service.Check = nil // it needs the node's listeners
-			var log strings.Builder
-			broker := &host.Broker{Config: cfg, Log: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))}
-			if err := broker.Check(service, nil); err != nil {
-				t.Error(err)
+	service.Check = nil // it needs the node's listeners
+	var log strings.Builder
+	broker := &host.Broker{Config: cfg, Log: slog.New(slog.NewTextHandler(&log, nil))}
+	if err := broker.Check(service, nil); err != nil {
+		return err.Error(), true
+	}
+	return log.String(), false
+}
+
+func TestUnknownSettingsOfABrokersServices(t *testing.T) {
+	for setting, isProtection := range unknownSettings {
+		forEachService(t, setting, func(t *testing.T, service *host.Service) {
+			prefix := strings.TrimSuffix(service.ListenerKey, "listener")
+			isInjected := strings.Contains(setting, "10.0.0.1")
+			for _, prefixed := range []string{prefix + setting, strings.ToUpper(strings.ReplaceAll(prefix, ".", "_")) + setting} {
+				output, refused := checkInBroker(t, service, service.ListenerKey+"=http://localhost:0", prefixed)
+				key, _, _ := strings.Cut(prefixed, "=")
+				checkUnknown(t, key, output, refused, isProtection || (service.ListenerKey == CatalogKey && !isInjected))
 			}
-			key, _, _ := strings.Cut(prefixed, "=")
-			checkContains(t, log.String(), key)
-			checkNoPassword(t, log.String())
 		})
+	}
+}
+
+func TestBrokerStartsWithTheKeysOfOtherPrograms(t *testing.T) {
+	forEachService(t, "", func(t *testing.T, service *host.Service) {
+		output, refused := checkInBroker(t, service, service.ListenerKey+"=http://localhost:0",
+			"require.login=true", "confluent.metrics.reporter.sasl.mechanism=PLAIN", "kafka.rest.client.security.protocol=SSL",
+			"schema.registry.url=https://registry", "schema.registry.basic.auth.user.info=ada:pw", "schema.registry.bearer.auth.token=t",
+			"schema.registry.ssl.truststore.location=/ca", "schema.registry.ssl.keystore.password=pw",
+			"schema.registry.ssl.endpoint.identification.algorithm=https", "http.proxy.host=proxy", "http.proxy.password=pw",
+			"console.oauth2.proxy.service.host=10.0.0.1", "schema.registry.service.port.tls=443", "tables.port=tcp://10.0.0.1:8181",
+			"http.proxy.auth.port.80.tcp.proto=tcp")
+		if refused {
+			t.Error(output)
+		}
+	})
+}
+
+func TestUnknownProtectionsOfAServiceThatIsOff(t *testing.T) {
+	t.Parallel()
+	if output, refused := checkInBroker(t, Registry(), "schema.registry.ssl.client.auth=required"); refused {
+		t.Errorf("the registry is off, and so needs no protection: %s", output)
+	}
+	if _, refused := checkInBroker(t, Registry(), RegistryKey+"=http://localhost:0", "schema.registry.ssl.client.auth=required"); !refused {
+		t.Error("the registry would run without client certificates")
+	}
+	if _, refused := checkInBroker(t, Console(), ConsoleKey+"=none", "console.user.file=/users"); !refused {
+		t.Error("the registry and the proxy would run without the console's users")
 	}
 }

@@ -70,18 +70,13 @@ var unknownSettings = []cluster{
 	},
 	{
 		name:     "unknown key in a broker",
-		settings: []string{"console.colour=blue", "schema.registry.colour=blue", "http.proxy.colour=blue", "tables.colour=blue"},
+		settings: []string{"console.colour=blue", "schema.registry.colour=blue", "http.proxy.colour=blue"},
 		inBroker: `
 			caller    | console     | registry | proxy   | catalog
 			anonymous | 200 200 200 | 200 200  | 200 200 | 404 403`,
 	},
-	{
-		name: "unknown protection in a broker",
-		settings: []string{
-			"console.require.login=true", "schema.registry.require.login=true", "http.proxy.require.login=true", "tables.require.login=true",
-		},
-		inBroker: `
-			caller    | console     | registry | proxy   | catalog
-			anonymous | 200 200 200 | 200 200  | 200 200 | 404 403`,
-	},
+	{name: "unknown key for a broker's tables", settings: []string{"tables.allowed.topic=a"}, refuses: "tables.allowed.topic"},
+	{name: "misspelled login in a broker", settings: []string{"console.user.file=/users"}, refuses: "console.user.file"},
+	{name: "unknown protection of a broker's registry", settings: []string{"schema.registry.require.login=true"}, refuses: "require.login"},
+	{name: "unknown protection of a broker's proxy", settings: []string{"http.proxy.require.login=true"}, refuses: "require.login"},
 }
