@@ -265,10 +265,10 @@ networkPolicy:
   enabled: true
   # NetworkPolicy peers that may reach the client port, the console and the schema registry. Empty allows all.
   clients: []
-  # NetworkPolicy peers that may reach the metrics. Empty allows all.
+  # NetworkPolicy peers that may reach the metrics, which reveal the names of topics and groups. Empty allows only the release.
   monitoring: []
 
-# Requires the Prometheus Operator.
+# Requires the Prometheus Operator, and that networkPolicy.monitoring admits Prometheus.
 serviceMonitor:
   enabled: false
   interval: 30s

@@ -160,6 +160,7 @@ type manifest struct {
 func (s *site) render(namespace, values string) map[string][]manifest {
 	out, err := exec.Command(tool(s.T, "helm", "bin/helm"), "template", "brolga", filepath.Join(harness.Root(s), "deploy/helm/brolga"),
 		"--namespace", namespace, "--set", "serviceMonitor.enabled=true,prometheusRule.enabled=true,grafanaDashboard.enabled=true,"+values,
+		"--set", "networkPolicy.monitoring[0].podSelector.matchLabels.app=prometheus",
 	).CombinedOutput()
 	if err != nil {
 		s.Fatalf("%v\n%s", err, out)

@@ -79,11 +79,41 @@ func TestMistakesInValuesAreRejected(t *testing.T) {
 		{`{"console": {"tlsSecret": "mine"}}`, "console.tlsSecret requires tls.existingSecret"},
 		{`{"config": {"listener.name.console.ssl.client.auth": "required"}}`, "standaloneServices=false"},
 		{`{"config": {"console.users.file": "/u"}, "auth": {"enabled": false}, "schemaRegistry": {"enabled": true}}`, "could not log in"},
+		{`{"serviceMonitor": {"enabled": true}}`, "requires networkPolicy.monitoring"},
 		{`{"prometheusRule": {"enabled": true}}`, "requires serviceMonitor.enabled"},
 		{`{"fullnameOverride": "` + strings.Repeat("a", 41) + `"}`, "at most 40"},
 	} {
 		_, err := run(c.values, tool(t, "helm"), "template", "brolga", chart, "--values", "-")
 		wantError(t, err, c.want)
+	}
+}
+
+func TestMetricsAdmitOnlyTheReleaseAndTheNamedMonitoring(t *testing.T) {
+	t.Parallel()
+	const prometheus = `"monitoring": [{"podSelector": {"matchLabels": {"app": "prometheus"}}}]`
+	for values, want := range map[string]string{
+		`{}`: "",
+		`{"serviceMonitor": {"enabled": true}, "networkPolicy": {` + prometheus + `}}`: " from: - podSelector: matchLabels: app: prometheus",
+	} {
+		out, err := run(values, tool(t, "helm"), "template", "brolga", chart, "--values", "-", "--show-only", "templates/networkpolicy.yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		// The release's own rules come first. The one for clients is the first that has no from by default.
+		_, forOthers, _ := strings.Cut(strings.Join(strings.Fields(out), " "), "- ports:")
+		_, peers, isOpened := strings.Cut(forOthers, "- port: 9404")
+		if isOpened != (want != "") || peers != want {
+			t.Errorf("%s: the rules for other pods are %s, want the metrics to admit %q", values, forOthers, want)
+		}
+	}
+}
+
+func TestServiceMonitorNeedsNoPeersWithoutANetworkPolicy(t *testing.T) {
+	t.Parallel()
+	const values = `{"serviceMonitor": {"enabled": true}, "networkPolicy": {"enabled": false}}`
+	if _, err := run(values, tool(t, "helm"), "template", "brolga", chart, "--values", "-"); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -40,14 +40,14 @@ type release struct {
 	admin    *kadm.Client
 }
 
-// testPolicy opens the controller's and the probes' ports to the tests, for a cluster that enforces the chart's NetworkPolicy.
+// testPolicy opens the ports of the controller, the metrics and the probes to the tests, for a cluster that enforces the chart's policy.
 const testPolicy = `
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {name: tests}
 spec:
   podSelector: {}
-  ingress: [{ports: [{port: 9093}, {port: 9405}]}]
+  ingress: [{ports: [{port: 9093}, {port: 9404}, {port: 9405}]}]
 `
 
 // newRelease prepares a release whose pods use an ID that the image does not know.

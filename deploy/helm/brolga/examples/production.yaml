@@ -30,6 +30,12 @@ users:
         name: shop-
         patternType: prefixed
         operations: [Read]
+networkPolicy:
+  # The namespace in which Prometheus runs.
+  monitoring:
+    - namespaceSelector:
+        matchLabels:
+          kubernetes.io/metadata.name: monitoring
 serviceMonitor:
   enabled: true
 prometheusRule:

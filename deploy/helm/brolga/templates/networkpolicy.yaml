@@ -44,12 +44,13 @@ spec:
       from:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+    {{- with .Values.networkPolicy.monitoring }}
+    # The metrics need no login, and reveal the names of topics and groups.
     - ports:
         - port: 9404
-      {{- with .Values.networkPolicy.monitoring }}
       from:
         {{- toYaml . | nindent 8 }}
-      {{- end }}
+    {{- end }}
     {{- if .Values.external.enabled }}
     - ports:
         - port: 9094

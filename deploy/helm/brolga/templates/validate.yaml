@@ -17,6 +17,10 @@
 {{- end -}}
 {{- end -}}
 
+{{- if and .Values.serviceMonitor.enabled .Values.networkPolicy.enabled (not .Values.networkPolicy.monitoring) -}}
+{{- fail "serviceMonitor.enabled requires networkPolicy.monitoring, or Prometheus could not reach the metrics: name its pods there, for example [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]" -}}
+{{- end -}}
+
 {{- with .Values.storage -}}
 {{- if and (or .region .kmsKey) (eq (include "brolga.storeKind" $) "azure") -}}
 {{- fail "storage.region and storage.kmsKey apply only to S3" -}}
