@@ -99,7 +99,7 @@ func (a *API) replicaStatus(c *Call, _ struct{}) (status adminapi.ReplicaStatus,
 		status.Certificates = nil
 		status.Facts = slices.DeleteFunc(status.Facts, func(fact health.BrokerFact) bool {
 			return fact.Name == health.ClientThrottled || fact.Name == health.AddressUnresolvable ||
-				fact.Name == health.OverriddenSetting || fact.Name == health.FsyncPending
+				fact.Name == health.OverriddenSetting || fact.Name == health.IgnoredSetting || fact.Name == health.FsyncPending
 		})
 	}
 	if len(status.Notifiers) > 0 && !a.isAllowed(c, auth.ClusterAction, auth.Cluster, auth.ClusterName) {

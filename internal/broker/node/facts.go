@@ -48,6 +48,9 @@ func (n *Node) addFacts(status *adminapi.ReplicaStatus) {
 
 	image := n.Image()
 	status.Facts = append(status.Facts, storedKeyFacts(image, self)...)
+	for _, key := range n.ignoredConfigs(image) {
+		add(health.IgnoredSetting, self, "Broker %d ignores the dynamic config %q.", self, key)
+	}
 
 	for broker := range image.Brokers() {
 		if broker.Fenced && broker.InControlledShutdown {

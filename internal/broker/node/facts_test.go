@@ -1,14 +1,18 @@
 package node
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/broker/controller"
 	"github.com/brolga-io/brolga/internal/broker/replica"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 func TestOnlyALongAndUnusualDelayIsSlow(t *testing.T) {
@@ -37,6 +41,33 @@ func TestUnresolvableAdvertisedNameIsANotice(t *testing.T) {
 	defer n.stop()
 	waittest.Until(t, "the name is reported", func() bool { return n.Health().Find(health.AddressUnresolvable) != nil })
 	mustBeOneLine(t, n.Health().Find(health.AddressUnresolvable).Cause, host)
+}
+
+func TestStoredConfigThatIsNotAppliedIsAFinding(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir())
+	defer n.stop()
+
+	// The controller accepts a store of any listener, because only the broker knows its listeners. Earlier brokers did not check them.
+	const key = "listener.name.other.ssl.truststore.location"
+	req := &wire.IncrementalAlterConfigsRequest{}
+	req.Resources = []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
+		ResourceType: metadata.BrokerResource, ResourceName: "1",
+		Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: key, Value: new("/a")}},
+	}}
+	mustEqual(t, must(n.controller.IncrementalAlterConfigs(controller.Caller{Broker: 1}, req))(t).Responses[0].ErrorCode, wire.None)
+	waittest.Until(t, "the key is reported", func() bool { return n.Health().Find(health.IgnoredSetting) != nil })
+	mustBeOneLine(t, n.Health().Find(health.IgnoredSetting).Cause, key)
+
+	image, _, err := n.Image().Apply([]wire.Record{
+		&wire.ConfigRecord{ResourceType: metadata.BrokerResource, ResourceName: "1", Name: "ssl.client.auth", Value: new("required")},
+		&wire.ConfigRecord{ResourceType: metadata.BrokerResource, Name: "super.users", Value: new("User:a")},
+		&wire.ConfigRecord{ResourceType: metadata.BrokerResource, Name: "num.io.threads", Value: new("9")},
+	}, n.Image().EndOffset()+3, 1)
+	mustEqual(t, err, nil)
+	if got, want := n.ignoredConfigs(image), []string{key, "ssl.client.auth", "super.users"}; !slices.Equal(got, want) {
+		t.Errorf("got the ignored configs %v, want %v", got, want)
+	}
 }
 
 func TestRefusedConnectionIsAClientError(t *testing.T) {

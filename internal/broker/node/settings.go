@@ -120,6 +120,21 @@ func (n *Node) brokerConfigsIn(image *metadata.Image) *brokerConfigs {
 	return c
 }
 
+// ignoredConfigs returns the sorted keys of the dynamic configs that are stored for this node, but not applied.
+func (n *Node) ignoredConfigs(image *metadata.Image) (keys []string) {
+	stored := n.brokerConfigsIn(image)
+	for _, entry := range stored.ignored {
+		keys = append(keys, entry.Name)
+	}
+	for key := range stored.effective.PerBroker {
+		if n.security.IsUnusedStoreKey(key) {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return keys
+}
+
 // logOverridden warns about the keys of this node's file that a new cluster-wide value overrides.
 func (n *Node) logOverridden(image *metadata.Image, effective, before *config.Effective) {
 	for _, name := range effective.Overridden() {

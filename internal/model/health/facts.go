@@ -63,6 +63,9 @@ var factFindings = map[Name]struct{ summary, remedy string }{
 	OverriddenSetting: {"a stored setting of %s overrides a configuration file",
 		"Give all files the same value, or remove the key from them. To replace a stored value with that of the files, " +
 			"delete the cluster-wide default with kafka-configs."},
+	IgnoredSetting: {"a dynamic config is stored but not applied on %s",
+		"If you need the setting, put it in the broker's configuration file and restart the broker. " +
+			"Then remove it from the broker or from the cluster-wide defaults with kafka-configs --delete-config."},
 }
 
 // checkFacts adds one finding for each kind of fact. Its count is the number of brokers.

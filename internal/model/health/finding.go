@@ -85,6 +85,7 @@ const (
 	ClientThrottled     Name = "client_throttled"
 	AddressUnresolvable Name = "address_unresolvable"
 	OverriddenSetting   Name = "overridden_setting"
+	IgnoredSetting      Name = "ignored_setting"
 	ReplicasMoving      Name = "replicas_moving"
 )
 
@@ -104,7 +105,7 @@ func Names() []Name {
 		TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing,
 		WritesRejected, ConnectorFailed, ConnectUnreachable, NotificationsFailing,
 		StatusUnknown,
-		BrokerCrashing, FollowerSlow, ClientThrottled, AddressUnresolvable, OverriddenSetting, ClientsFailing, ReplicasMoving,
+		BrokerCrashing, FollowerSlow, ClientThrottled, AddressUnresolvable, OverriddenSetting, IgnoredSetting, ClientsFailing, ReplicasMoving,
 		GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned,
 	}
 }

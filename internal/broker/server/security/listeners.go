@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -39,10 +38,9 @@ type Listeners struct {
 	// hasScram is nil until SetScramUsers.
 	hasScram func(mechanism int8, user string) bool
 
-	mu        sync.Mutex // held while settings are reloaded
-	unapplied []string   // the unapplied dynamic configs that were last logged
-	stop      chan struct{}
-	done      sync.WaitGroup
+	mu   sync.Mutex // held while settings are reloaded
+	stop chan struct{}
+	done sync.WaitGroup
 }
 
 // listenerTLS holds the current TLS settings of a listener.
@@ -286,6 +284,12 @@ func (s *Listeners) CheckStores(perBroker map[string]string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
+	for key, value := range perBroker {
+		if s.IsUnusedStoreKey(key) && value != s.effective().PerBroker[key] { // one that is already stored blocks no other change
+			return fmt.Errorf("Cannot update %s: this node has no such listener with TLS.", key)
+		}
+	}
+
 	proposed := &config.Effective{Static: s.cfg, PerBroker: perBroker}
 	for name, l := range s.tls {
 		if _, err := s.prepare(name, l, s.settingsIn(proposed, name)); err != nil {
@@ -293,6 +297,13 @@ func (s *Listeners) CheckStores(perBroker map[string]string) error {
 		}
 	}
 	return nil
+}
+
+// IsUnusedStoreKey reports whether key configures the key store or trust store of a listener that has no TLS on this node.
+func (s *Listeners) IsUnusedStoreKey(key string) bool {
+	listener, _, _ := config.SplitListenerPrefix(key)
+	// The names of the web listeners are in lower case, and the others in upper case.
+	return config.IsListenerStoreKey(key) && s.tls[listener] == nil && s.tls[strings.ToUpper(listener)] == nil
 }
 
 // listens reports whether this node accepts connections on the listener.
@@ -314,14 +325,6 @@ func (s *Listeners) Reload() {
 			s.log.Info("Reloaded the TLS certificates and settings of listener " + name)
 		}
 	}
-
-	// The warning about dynamic configs that are not applied is repeated only when their keys change.
-	unapplied := slices.DeleteFunc(slices.Sorted(maps.Keys(s.effective().PerBroker)),
-		func(key string) bool { return !config.IsSecurityKey(key) })
-	if len(unapplied) > 0 && !slices.Equal(unapplied, s.unapplied) {
-		s.log.Warn(fmt.Sprintf("The dynamic configs %v are not applied; set them in the configuration file and restart the node", unapplied))
-	}
-	s.unapplied = unapplied
 }
 
 // run reloads the TLS settings periodically until Close.
