@@ -13,7 +13,6 @@ import (
 	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
-	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -160,9 +159,6 @@ func (a *API) auditChange(c *Call, req wire.Request, resp wire.Message) {
 			fields = append(fields, slog.String("resourceName", logging.Clip(name)))
 		}
 		fields = append(fields, slog.Any("details", writer.document(request, spec.changes, resource.changes[:])))
-		if outcome.MayHaveChanged() && omitsProtection(c.Image, resource.changes[0]) {
-			fields = append(fields, slog.String("removedConfig", config.DeletionProtectionKey))
-		}
 		writer.isResponse = true
 		fields = append(fields, slog.Any("result", writer.document(response, []string{spec.results}, [][]reflect.Value{resource.results})))
 		a.writeChange(c, api.Name, outcome, code, writer.truncated, fields...)
@@ -171,20 +167,6 @@ func (a *API) auditChange(c *Call, req wire.Request, resp wire.Message) {
 	if rejected > maxLoggedErrors {
 		a.writeChange(c, api.Name, logging.Failed, wire.None, false, slog.Int("omitted", rejected-maxLoggedErrors))
 	}
-}
-
-// omitsProtection reports whether the entries of a request for one resource are those of a legacy AlterConfigs that removes a topic's
-// deletion protection by omitting it. Every other way to remove the protection names the config in the request.
-func omitsProtection(image *metadata.Image, entries []reflect.Value) bool {
-	if len(entries) == 0 {
-		return false
-	}
-
-	entry, legacy := reflect.TypeAssert[wire.AlterConfigsRequestAlterConfigsResource](entries[0])
-	named := slices.ContainsFunc(entry.Configs, func(c wire.AlterConfigsRequestAlterableConfig) bool {
-		return c.Name == config.DeletionProtectionKey
-	})
-	return legacy && !named && config.IsDeletionProtected(image.Config(entry.ResourceType, entry.ResourceName))
 }
 
 // documentLimit returns the size in bytes beyond which a document of an event is truncated or omitted.

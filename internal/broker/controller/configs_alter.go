@@ -17,6 +17,8 @@ type alteration struct {
 	changes []configChange
 	// index maps a key to its index in changes.
 	index map[string]int
+	// replaces is set for a legacy request, which must repeat the configs that it does not mean to change.
+	replaces bool
 }
 
 // configChange sets a key, or deletes it if value is nil.

@@ -21,7 +21,7 @@ const (
 // checkAlteration validates an alteration of a resource that exists or is being created.
 func (d *decision) checkAlteration(caller Caller, alt *alteration) *apiError {
 	if alt.resource.Type == metadata.BrokerResource {
-		if apiErr := d.checkBrokerConfigs(alt.resource.Name, alt.after()); apiErr != nil {
+		if apiErr := d.checkBrokerConfigs(alt.resource.Name, brokerConfigsToCheck(alt)); apiErr != nil {
 			return apiErr
 		}
 	}
@@ -127,6 +127,19 @@ func checkTopicConfigs(name string, configs map[string]string, broker config.Loo
 		return reject(wire.InvalidTopicException, "%s", reason)
 	}
 	return invalidConfig(wire.InvalidConfig, config.ValidateTopic(configs, broker))
+}
+
+// brokerConfigsToCheck returns the configs that result from an alteration, except for stored ones that it leaves alone and that would be
+// rejected now. Kafka or an earlier release has accepted those, and they must not block other changes.
+func brokerConfigsToCheck(alt *alteration) map[string]string {
+	configs := alt.after()
+	for key, value := range alt.old {
+		leftAlone := configs[key] == value && (alt.replaces || !alt.touches(key))
+		if leftAlone && config.ValidateBroker(map[string]string{key: value}, alt.resource.Name != "") != nil {
+			delete(configs, key)
+		}
+	}
+	return configs
 }
 
 // checkBrokerConfigs validates the complete dynamic configs of a broker, or the cluster-wide ones if name is empty.

@@ -38,10 +38,24 @@ func (c *Controller) AlterConfigs(caller Caller, req *wire.AlterConfigsRequest) 
 	})
 }
 
-// replace sets the given configs and deletes all others, except for the cluster-wide config.StoredKeys. The controller stores those
-// unasked, so a client that omits them does not mean to give up a protection.
+// keptKeys returns the protections that a legacy request changes only if it names them. A client that omits one may not know it, and does
+// not mean to give it up.
+func keptKeys(resource metadata.Resource) []string {
+	switch {
+	case resource.Type == metadata.TopicResource:
+		return []string{config.DeletionProtectionKey}
+	case resource.Type == metadata.GroupResource:
+		return []string{config.DeliveryOrderKey}
+	case resource == metadata.Resource{Type: metadata.BrokerResource}:
+		return config.StoredKeys
+	}
+	return nil
+}
+
+// replace sets the given configs and deletes all others, except for the keptKeys.
 func (d *decision) replace(resource metadata.Resource, configs []wire.AlterConfigsRequestAlterableConfig) (*alteration, *apiError) {
 	alt := newAlteration(resource, d.image.Config(resource.Type, resource.Name))
+	alt.replaces = true
 	var keys, null []string
 	for i := range configs {
 		keys = append(keys, configs[i].Name)
@@ -56,8 +70,7 @@ func (d *decision) replace(resource metadata.Resource, configs []wire.AlterConfi
 
 	// The keys are sorted so that the order of the records is deterministic.
 	for _, key := range slices.Sorted(maps.Keys(alt.old)) {
-		kept := resource == metadata.Resource{Type: metadata.BrokerResource} && slices.Contains(config.StoredKeys, key)
-		if !kept && !alt.touches(key) {
+		if !slices.Contains(keptKeys(resource), key) && !alt.touches(key) {
 			alt.set(key, nil)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
@@ -16,6 +15,7 @@ const (
 	createProtected = `{"Topics":[{"Name":"t","NumPartitions":1,"ReplicationFactor":1,
 		"Configs":[{"Name":"deletion.protection.enable","Value":"true"}]}],"TimeoutMs":30000}`
 	protect = `{"Name":"deletion.protection.enable","Value":"true"}`
+	disable = `{"Name":"deletion.protection.enable","Value":"false"}`
 )
 
 // sendJSON sends a request that is given as JSON, in a version that all APIs of these tests have.
@@ -68,6 +68,9 @@ func TestDeletionProtectionBindsSuperUsersAndSurvivesARestart(t *testing.T) {
 	expect(login("alice"), wire.PolicyViolation)
 
 	sendJSON(t, login("alice"), wire.APIKeyAlterConfigs, alterT(""))
+	expect(login("alice"), wire.PolicyViolation)
+
+	sendJSON(t, login("alice"), wire.APIKeyAlterConfigs, alterT(disable))
 	expect(login("alice"), wire.None)
 }
 
@@ -79,7 +82,6 @@ func TestEveryRemovalOfDeletionProtectionIsAudited(t *testing.T) {
 	c.authenticate("alice", "pw")
 	sendJSON(t, c, wire.APIKeyCreateTopics, createProtected)
 
-	const disable = `{"Name":"deletion.protection.enable","Value":"false"}`
 	removals := []struct {
 		key            int16
 		configs, event string
@@ -88,18 +90,11 @@ func TestEveryRemovalOfDeletionProtectionIsAudited(t *testing.T) {
 			`"deletion.protection.enable","configOperation":"DELETE"`},
 		{wire.APIKeyIncrementalAlterConfigs, disable, `"deletion.protection.enable","configOperation":"SET","value":"false"`},
 		{wire.APIKeyAlterConfigs, disable, `"deletion.protection.enable","value":"false"`},
-		{wire.APIKeyAlterConfigs, `{"Name":"retention.ms","Value":"77"}`, `"77".*"removedConfig":"deletion.protection.enable"`},
 	}
 	for _, removal := range removals {
 		sendJSON(t, c, wire.APIKeyAlterConfigs, alterT(protect))
 		sendJSON(t, c, removal.key, alterT(removal.configs))
 	}
-
-	// These remove nothing: the topic is not protected, the request is incremental, and the request fails.
-	sendJSON(t, c, wire.APIKeyAlterConfigs, alterT(""))
-	sendJSON(t, c, wire.APIKeyAlterConfigs, alterT(protect))
-	sendJSON(t, c, wire.APIKeyIncrementalAlterConfigs, alterT(`{"Name":"retention.ms","Value":"88"}`))
-	sendJSON(t, c, wire.APIKeyAlterConfigs, alterT(`{"Name":"retention.ms","Value":"soon"}`))
 	n.stop()
 
 	text, err := os.ReadFile(path)
@@ -109,5 +104,4 @@ func TestEveryRemovalOfDeletionProtectionIsAudited(t *testing.T) {
 			t.Errorf("no event matches %s:\n%s", removal.event, text)
 		}
 	}
-	mustEqual(t, strings.Count(string(text), "removedConfig"), 1)
 }

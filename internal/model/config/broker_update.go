@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -9,7 +8,7 @@ import (
 )
 
 // ValidateBroker validates the complete dynamic configuration of one broker or, if perBroker is false, the cluster-wide
-// defaults. Unknown names are accepted, as in Kafka. The error code is INVALID_REQUEST.
+// defaults. Unknown names are accepted, as in Kafka, unless they look like security keys. The error code is INVALID_REQUEST.
 //
 // Each value is validated in isolation; Effective.CheckRules checks constraints between keys.
 func ValidateBroker(configs map[string]string, perBroker bool) error {
@@ -46,14 +45,14 @@ func ValidateBroker(configs map[string]string, perBroker bool) error {
 	return checkStartupOnly(configs)
 }
 
-// checkStartupOnly rejects keys that Kafka can update dynamically but brolga reads only at startup.
+// checkStartupOnly rejects keys that Kafka accepts dynamically but brolga reads only at startup.
 func checkStartupOnly(configs map[string]string) error {
 	for _, name := range []string{"config.providers", "listeners", "listener.security.protocol.map", "num.recovery.threads.per.data.dir"} {
 		if _, ok := configs[name]; ok {
 			return invalid(name, " cannot be updated dynamically: change it in the broker's configuration file and restart the broker.")
 		}
 	}
-	return nil
+	return checkFileOnlySecurity(configs)
 }
 
 // checkUpdatable rejects keys that have no listener prefix and are read-only or require one.
@@ -91,19 +90,26 @@ func needsListener(name string) bool {
 // security keys that can be changed while a node runs.
 func IsListenerStoreKey(name string) bool {
 	listener, _, base := SplitListenerPrefix(name)
-	return listener != "" && needsListener(base)
+	_, known := Broker(base)
+	return listener != "" && known && needsListener(base) && name == strings.ToLower(name)
 }
 
-// isFileOnlySecurityKey reports whether name is a security key with a listener prefix that IsListenerStoreKey does not cover.
+// securityPrefixes begin the keys for authentication and authorization that IsSecurityKey omits, and misspellings of those that it has.
+var securityPrefixes = []string{"allow.everyone.", "authorizer.", "delegation.token.", "principal.", "security.", "super."}
+
+// isFileOnlySecurityKey reports whether name is meant for TLS, authentication or authorization, and has no effect as a dynamic config.
 func isFileOnlySecurityKey(name string) bool {
-	listener, _, base := SplitListenerPrefix(name)
-	return listener != "" && IsSecurityKey(base) && !needsListener(base)
+	listener, _, base := SplitListenerPrefix(strings.ToLower(name))
+	if listener != "" && (strings.Contains(base, ".ssl.") || strings.Contains(base, ".sasl.")) {
+		return true // the key follows a mechanism to which it does not apply, or a listener's name that has dots
+	}
+	return (IsSecurityKey(base) || matchesAny(securityPrefixes, base)) && !IsListenerStoreKey(name)
 }
 
-// checkListenerSecurity rejects a listener's security keys other than those of its key store and trust store.
-// Otherwise, ALTER_CONFIGS would suffice to add a super user's password, to disable authentication or to make the node
-// call any URL.
-func checkListenerSecurity(configs map[string]string) error {
+// checkFileOnlySecurity rejects all security keys other than those of a listener's key store and trust store. If they were stored, they
+// would show a protection that does not exist. If they were applied, ALTER_CONFIGS would suffice to add a super user's password, to
+// disable authentication or to make the node call any URL.
+func checkFileOnlySecurity(configs map[string]string) error {
 	var fixed []string
 	for _, name := range sortedKeys(configs) {
 		if isFileOnlySecurityKey(name) {
@@ -126,9 +132,10 @@ func CheckStoredSecurity(static *Static, cluster, perBroker map[string]string) e
 	maps.Copy(stored, perBroker)
 
 	for _, name := range sortedKeys(stored) {
-		listener, _, _ := SplitListenerPrefix(name)
+		listener, _, base := SplitListenerPrefix(name)
 		ownListener := slices.ContainsFunc(static.listeners, func(l Listener) bool { return strings.EqualFold(l.Name, listener) })
-		if ownListener && isFileOnlySecurityKey(name) && static.set[name] != stored[name] {
+		wasApplied := ownListener && IsSecurityKey(base) && !needsListener(base)
+		if wasApplied && static.set[name] != stored[name] {
 			return invalid("The dynamic config ", name, " is stored in the cluster, but can only be set in the configuration file. ",
 				"Set the same value in this node's file, or delete the dynamic config with kafka-configs on the previous release.")
 		}
@@ -162,10 +169,6 @@ func checkDynamicValue(def Def, value, given string) error {
 // CheckRules validates the effective configuration against the constraints of a static configuration and against those
 // that Kafka applies only to updates. before is the configuration before the update.
 func (e Effective) CheckRules(before Effective) error {
-	if err := cmp.Or(checkListenerSecurity(e.Cluster), checkListenerSecurity(e.PerBroker)); err != nil {
-		return err
-	}
-
 	merged := e.merged()
 	if err := merged.checkRules(); err != nil {
 		return err
@@ -337,9 +340,6 @@ func isSensitive(name string) bool {
 func (e Effective) validateStored() error {
 	for _, level := range e.dynamicLevels() {
 		if err := checkStartupOnly(level.configs); err != nil {
-			return err
-		}
-		if err := checkListenerSecurity(level.configs); err != nil {
 			return err
 		}
 

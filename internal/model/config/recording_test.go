@@ -197,6 +197,10 @@ var updateDifferences = map[string]string{
 		"cannot be updated dynamically: change it in the broker's configuration file and restart the broker.",
 	"broker listeners=PLAINTEXT://:9092": "error listeners cannot be updated dynamically: " +
 		"change it in the broker's configuration file and restart the broker.",
+	"broker sasl.jaas.config=foo": "error Cannot update these configs dynamically: " +
+		"[sasl.jaas.config]. Change them in the broker's configuration file and restart the broker.",
+	"broker listener.name.a.plain.sasl.jaas.config=foo": "error Cannot update these configs dynamically: " +
+		"[listener.name.a.plain.sasl.jaas.config]. Change them in the broker's configuration file and restart the broker.",
 	"broker console.listener=x": "error Cannot update these configs dynamically: " +
 		"[console.listener]",
 	"cluster console.listener=x": "error Cannot update these configs dynamically: " +

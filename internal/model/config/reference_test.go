@@ -43,6 +43,7 @@ Keys, defaults and limits match Apache Kafka's; keys specific to brolga are mark
 [configuration](../operate/configuration.md) for how to set them.
 
 The **Update** column shows how to change a key: *restart* requires a restart, *broker* can be set per broker,
+*listener* can be set per broker with the prefix ` + "`listener.name.<listener>.`" + ` of a listener with TLS,
 and *cluster* can be set per broker or cluster-wide. Apply dynamic updates with ` + "`kafka-configs`" + `.
 
 Some delays, timeouts and buffer sizes apply only when they are set explicitly, such as
@@ -104,6 +105,15 @@ func defaultOf(d config.Def) string {
 }
 
 func change(d config.Def) string {
+	// Kafka's update mode says nothing about the keys that brolga rejects.
+	err := config.ValidateBroker(map[string]string{d.Name: d.Default}, true)
+	switch {
+	case config.IsListenerStoreKey("listener.name.a." + d.Name):
+		return "listener"
+	case err != nil && (d.Type == config.Class || strings.Contains(err.Error(), "restart the broker")):
+		return "restart"
+	}
+
 	switch d.Update {
 	case config.PerBroker:
 		return "broker"

@@ -81,6 +81,7 @@ func TestStoredListenerSecurityConfigsMustMatchTheFile(t *testing.T) {
 		"for the cluster":      {file: []string{key + "=none"}, cluster: map[string]string{key: "required"}},
 		"the same in the file": {file: []string{key + "=required"}, broker: map[string]string{key: "required"}, ok: true},
 		"another listener":     {cluster: map[string]string{"listener.name.other.ssl.client.auth": "required"}, ok: true},
+		"never applied":        {broker: map[string]string{"ssl.client.auth": "required"}, ok: true},
 		"a key store":          {broker: map[string]string{"listener.name.plaintext.ssl.keystore.location": "/a"}, ok: true},
 	} {
 		s, err := config.Load(config.Standalone(), c.file)
@@ -89,6 +90,44 @@ func TestStoredListenerSecurityConfigsMustMatchTheFile(t *testing.T) {
 		}
 		if err := config.CheckStoredSecurity(s, c.cluster, c.broker); (err == nil) != c.ok {
 			t.Errorf("%s: got %v, want success %t", name, err, c.ok)
+		}
+	}
+}
+
+func TestDynamicSecurityKeysThatWouldNotBeAppliedAreRejected(t *testing.T) {
+	t.Parallel()
+	static, err := config.Load(config.Standalone(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for setting, accepted := range map[string]bool{
+		"ssl.client.auth=required":                              false,
+		"SSL.Client.Auth=required":                              false,
+		"ssl.client.auht=required":                              false,
+		"ssl.enabled.protocols=TLSv1.3":                         false,
+		"sasl.enabled.mechanisms=PLAIN":                         false,
+		"super.users=User:a":                                    false,
+		"allow.everyone.if.no.acl.found=false":                  false,
+		"listener.name.a.connections.max.reauth.ms=1000":        false,
+		"listener.name.a.delegation.token.max.lifetime.ms=1000": false,
+		"listener.name.a.plain.sasl.enabled.mechanisms=PLAIN":   false,
+		"listener.name.a.ssl.truststore.locaton=/a":             false,
+		"listener.name.A.ssl.truststore.location=/a":            false,
+		"listener.name.sasl.ssl.ssl.truststore.location=/a":     false,
+		"listener.name.a.ssl.truststore.location=/a":            true,
+		"listener.name.ssl.ssl.keystore.location=/a":            true,
+		"listener.name.ssl.max.connections=5":                   true,
+		"num.io.threads=9":                                      true,
+		"plugin.option=1":                                       true,
+	} {
+		key, value, _ := strings.Cut(setting, "=")
+		configs := map[string]string{key: value}
+		if err := config.ValidateBroker(configs, true); (err == nil) != accepted {
+			t.Errorf("%s: got %v, want success %t", setting, err, accepted)
+		}
+		if effective, _ := config.ResolveEffective(static, nil, configs); (effective.PerBroker[key] == value) != accepted {
+			t.Errorf("%s: a stored value results in %v, want it in force: %t", setting, effective.PerBroker, accepted)
 		}
 	}
 }
