@@ -5,7 +5,11 @@ import "github.com/brolga-io/brolga/internal/model/wire"
 // AlterUserScramCredentials (key 51), version 0 (KIP-554). The client sends salted passwords; the controller stores
 // only the keys derived from them (controller/scram.go).
 func (a *API) alterUserScramCredentials(c *Call, req *wire.AlterUserScramCredentialsRequest) *wire.AlterUserScramCredentialsResponse {
-	resp, err := a.controller(c).AlterUserScramCredentials(c.caller(a), req)
+	configured := a.ConfiguredUsers.Names()
+	if c.forwarded != nil {
+		configured = append(configured, c.forwarded.configuredUsers...)
+	}
+	resp, err := a.controller(c).AlterUserScramCredentials(c.caller(a), req, configured...)
 	if err == nil {
 		a.AwaitMetadata()
 		return resp

@@ -21,9 +21,10 @@ func (c *Call) principal() auth.Principal {
 func (c *Call) caller(a *API) controller.Caller {
 	caller := controller.Caller{Principal: c.principal(), ClientID: c.ClientID(), Version: c.Version, Broker: a.BrokerID}
 	caller.Mutations = c.mutations()
+	caller.StoredUser = c.Conn.Credential.Load() != nil
 	switch {
 	case c.forwarded != nil:
-		caller.Broker = c.forwarded.broker
+		caller.Broker, caller.StoredUser = c.forwarded.broker, c.forwarded.storedUser
 	case a.listenerKind(c.Conn.Listener()) == wire.ControllerListener:
 		caller.Broker = controller.NoBroker
 	}

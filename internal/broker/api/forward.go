@@ -50,10 +50,13 @@ var errBecameActive = errors.New("the active controller is in this process")
 // sendEnvelope sends the request, header and body, in an envelope to the active controller and returns the response, header and body. It
 // retries for request.timeout.ms while there is no active controller, and returns errBecameActive if this process becomes it.
 func (a *API) sendEnvelope(c *Call, request []byte) ([]byte, error) {
-	from := forwarded{principal: c.principal(), broker: a.BrokerID}
+	from := forwarded{principal: c.principal(), broker: a.BrokerID, storedUser: c.Conn.Credential.Load() != nil}
 	if c.asBroker {
 		from.onBehalfOf = from.principal.Name
 		from.principal = auth.Principal{} // an empty principal stands for the envelope's sender
+	}
+	if c.Header.APIKey == wire.APIKeyAlterUserScramCredentials {
+		from.configuredUsers = a.ConfiguredUsers.Names()
 	}
 	envelope := &wire.EnvelopeRequest{
 		RequestData:       request,

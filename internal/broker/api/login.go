@@ -54,6 +54,7 @@ type login struct {
 	sawAPIVersions bool   // ApiVersions was received; it is allowed once before authentication
 	mechanism      string // mechanism of the exchange in progress
 	exchange       *auth.Exchange
+	stored         bool  // the exchange has found the user's credential in the metadata
 	rejected       error // authentication has failed, but the client may send one more message
 	rawTokens      bool  // tokens have no request header, because the client used version 0 of SaslHandshake
 	// lastMechanism is the mechanism of the last successful authentication, which completed at doneMs.
@@ -179,7 +180,11 @@ func (s *Logins) beginExchange(
 		mechanism := sasl.Mechanisms[i]
 		state.mechanism = mechanism
 		state.rawTokens = version == 0
-		state.exchange = sasl.Begin(mechanism, s.findUser(mechanism), s.unknownUsers(mechanism))
+		findUser := func(user string) (credential auth.ScramCredential, found bool) {
+			credential, state.stored = s.findUser(mechanism)(user)
+			return credential, state.stored
+		}
+		state.exchange = sasl.Begin(mechanism, findUser, s.unknownUsers(mechanism))
 		state.exchange.AcceptDelegationTokens(s.findToken(conn, mechanism))
 		if state.rawTokens {
 			conn.AcceptRawTokens(true)
@@ -298,6 +303,16 @@ func (s *Logins) complete(conn *server.Conn, state *login, user string, reply []
 		case conn.NowMs()-state.doneMs < minReauthInterval.Milliseconds():
 			return nil, errReauthTooSoon
 		}
+	}
+
+	var credential *server.Credential // nil for a password from the configuration, and for OAuth
+	if principal.Token {
+		credential = &server.Credential{User: principal.Name, TokenID: user}
+	} else if state.stored {
+		credential = &server.Credential{User: user}
+	}
+	if !s.track(conn, credential) { // the user was deleted during the exchange
+		return nil, auth.InvalidCredentials(state.mechanism)
 	}
 
 	if state.rawTokens {

@@ -3,6 +3,7 @@ package api
 import (
 	"errors"
 	"net/netip"
+	"strings"
 
 	"github.com/brolga-io/brolga/internal/broker/controller"
 	"github.com/brolga-io/brolga/internal/model/auth"
@@ -16,6 +17,11 @@ type forwarded struct {
 	broker    int32
 	// onBehalfOf is the user whose quota is charged for a request that the broker sends with its own permissions.
 	onBehalfOf string
+	// configuredUsers have a password in the broker's configuration, of which a dedicated controller knows nothing. They are sent only
+	// with AlterUserScramCredentials.
+	configuredUsers []string
+	// storedUser is controller.Caller.StoredUser.
+	storedUser bool
 }
 
 var errPrincipal = errors.New("malformed principal")
@@ -30,6 +36,10 @@ const (
 	onBehalfTag = 10_001
 	// groupsTag holds the principal's groups, if its login reports them.
 	groupsTag = 10_002
+	// configuredUsersTag holds forwarded.configuredUsers, separated by NUL, which SASL does not allow in a name.
+	configuredUsersTag = 10_003
+	// storedUserTag is present, and empty, if forwarded.storedUser is set.
+	storedUserTag = 10_004
 )
 
 // append appends the principal field of an envelope: a version followed by Kafka's DefaultPrincipalData. It omits the host.
@@ -46,6 +56,12 @@ func (f forwarded) append(dst []byte) []byte {
 	if f.principal.Groups.Reported() {
 		tags++
 	}
+	if f.configuredUsers != nil {
+		tags++
+	}
+	if f.storedUser {
+		tags++
+	}
 	dst = wire.AppendUVarint(dst, tags)
 	dst = wire.AppendUVarint(dst, brokerTag)
 	dst = wire.AppendUVarint(dst, brokerTagBytes)
@@ -55,6 +71,12 @@ func (f forwarded) append(dst []byte) []byte {
 	}
 	if f.principal.Groups.Reported() {
 		dst = appendTaggedText(dst, groupsTag, f.principal.Groups.Encode())
+	}
+	if f.configuredUsers != nil {
+		dst = appendTaggedText(dst, configuredUsersTag, strings.Join(f.configuredUsers, "\x00"))
+	}
+	if f.storedUser {
+		dst = appendTaggedText(dst, storedUserTag, "")
 	}
 	return dst
 }
@@ -91,6 +113,10 @@ func parseForwarded(b []byte) (forwarded, error) {
 			switch tag {
 			case onBehalfTag:
 				from.onBehalfOf = string(value)
+			case configuredUsersTag:
+				from.configuredUsers = strings.Split(string(value), "\x00")
+			case storedUserTag:
+				from.storedUser = true
 			case groupsTag:
 				groups, err := auth.DecodeGroups(string(value))
 				if err != nil {

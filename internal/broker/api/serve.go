@@ -83,6 +83,12 @@ func (a *API) serveCall(c *Call, frame []byte, out *server.Response) error {
 		a.beginWork(c, len(frame))
 	}
 
+	// A request that deletes the connection's own credential must get its response, so the connection is closed only afterwards.
+	if (row.key == wire.APIKeyAlterUserScramCredentials || row.key == wire.APIKeyEnvelope) && conn.Credential.Load() != nil {
+		credential := conn.Credential.Swap(nil)
+		defer func() { out.CloseAfter = !a.Logins.track(conn, credential) || out.CloseAfter }()
+	}
+
 	if a.Faults != nil {
 		err = a.executeWithFaults(c, frame, headerAt, out)
 	} else {

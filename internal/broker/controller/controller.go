@@ -138,6 +138,8 @@ type Caller struct {
 	Broker int32
 	// InProcess is set if the request comes from the broker in the controller's own process.
 	InProcess bool
+	// StoredUser is set if the client has logged in with a credential from the metadata, which may have been deleted since.
+	StoredUser bool
 	// Mutations is charged for the partitions that the request creates or deletes. It is nil if the client has no quota.
 	Mutations *quota.Mutations
 }

@@ -125,6 +125,11 @@ func (c *Controller) CreateDelegationToken(
 		if resp.ErrorCode = d.checkNewToken(record.Requester, size, invalid); resp.ErrorCode != wire.None {
 			return resp, nil
 		}
+		// A request that was under way when its user was deleted must not leave a valid token behind.
+		if caller.StoredUser && d.image.ScramCredentialCount(caller.Principal.Name) == 0 {
+			resp.ErrorCode = wire.DelegationTokenRequestNotAllowed
+			return resp, nil
+		}
 
 		record.TokenId = d.NewUUID().String()
 		record.IssueTimestamp = d.Runtime.Now().UnixMilli()

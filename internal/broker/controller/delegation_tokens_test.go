@@ -171,3 +171,66 @@ func TestUnregisterController(t *testing.T) {
 	f.check()
 	f.expectCode("metadata.version 4.4-IV1", unregister(newFixtureWith(t, atMetadataVersion(32)), 2), wire.UnsupportedVersion)
 }
+
+func TestDeletingTheLastCredentialRemovesTheUsersTokens(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, tokenSecret)
+	f.alterScram(nil, upsertion("alice", 1, 4096), upsertion("bob", 1, 4096), upsertion("admin", 1, 4096))
+	f.alterScram(nil, upsertion("alice", 2, 4096))
+	alice, bob, admin := f.createToken("alice", -1), f.createToken("bob", -1, "alice"), f.createToken("admin", -1)
+	expect := func(what string, token *wire.CreateDelegationTokenResponse, want bool) {
+		t.Helper()
+		if exists := f.image().DelegationToken(token.TokenId) != nil; exists != want {
+			t.Errorf("%s: the token of %s exists: %t, want %t", what, token.PrincipalName, exists, want)
+		}
+	}
+
+	f.alterScram([]scramDeletion{{Name: "alice", Mechanism: 1}})
+	expect("one of two credentials is deleted", alice, true)
+	f.alterScram(nil, upsertion("alice", 2, 8192))
+	expect("the password is changed", alice, true)
+	f.alterScram([]scramDeletion{{Name: "alice", Mechanism: 2}}, upsertion("alice", 1, 4096))
+	expect("the deletion is rejected", alice, true)
+
+	req := &wire.AlterUserScramCredentialsRequest{Deletions: []scramDeletion{{Name: "alice", Mechanism: 2}, {Name: "admin", Mechanism: 1}}}
+	if _, err := f.c.AlterUserScramCredentials(Caller{}, req, "admin"); err != nil {
+		t.Fatal(err)
+	}
+	expect("the last credential is deleted", alice, false)
+	expect("a renewer is deleted", bob, true)
+	expect("the configuration defines the owner", admin, true)
+}
+
+func TestManyTokensDoNotPreventTheDeletionOfTheirOwner(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, tokenSecret)
+	f.alterScram(nil, upsertion("alice", 1, 4096))
+	var tokens []wire.Record
+	for range maxRecords {
+		tokens = append(tokens, &wire.DelegationTokenRecord{TokenId: f.newUUID().String(), Owner: "User:alice", Requester: "User:alice"})
+	}
+	f.inject(tokens...)
+
+	f.expectCode("the deletion", f.alterScram([]scramDeletion{{Name: "alice", Mechanism: 1}})["alice"], wire.None)
+	if left := f.image().DelegationTokenCount(); left != 0 {
+		t.Errorf("%d tokens are left", left)
+	}
+}
+
+func TestDeletedUserGetsNoTokenFromARequestInFlight(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, tokenSecret)
+	f.alterScram(nil, upsertion("alice", 1, 4096))
+	create := func(storedUser bool) wire.ErrorCode {
+		resp, err := f.c.CreateDelegationToken(Caller{Principal: auth.User("alice"), StoredUser: storedUser}, &wire.CreateDelegationTokenRequest{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return resp.ErrorCode
+	}
+
+	f.expectCode("before the deletion", create(true), wire.None)
+	f.alterScram([]scramDeletion{{Name: "alice", Mechanism: 1}})
+	f.expectCode("after the deletion", create(true), wire.DelegationTokenRequestNotAllowed)
+	f.expectCode("with another kind of login", create(false), wire.None)
+}

@@ -5,7 +5,9 @@ import (
 	"crypto/sha256"
 	"crypto/sha512"
 	"hash"
+	"slices"
 
+	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -30,8 +32,11 @@ func scramHash(mechanism int8) func() hash.Hash {
 
 // AlterUserScramCredentials stores and deletes SCRAM credentials (KIP-554). A request may contain at most one change
 // per user, and each change succeeds or fails independently.
+//
+// Deleting a user's last credential also removes the delegation tokens that the user owns, unless it is among configuredUsers, who
+// still have a password in the nodes' configuration.
 func (c *Controller) AlterUserScramCredentials(
-	_ Caller, req *wire.AlterUserScramCredentialsRequest,
+	_ Caller, req *wire.AlterUserScramCredentialsRequest, configuredUsers ...string,
 ) (*wire.AlterUserScramCredentialsResponse, error) {
 	return decide(c, func(d *decision) (*wire.AlterUserScramCredentialsResponse, error) {
 		changes := make(scramChanges, len(req.Deletions)+len(req.Upsertions))
@@ -63,8 +68,29 @@ func (c *Controller) AlterUserScramCredentials(
 				resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = apiErr.code, apiErr.text
 			}
 		}
+
+		// The tokens do not count towards the limit, or a user could create enough of them to prevent its own deletion.
+		d.removeTokensOfDeletedUsers(configuredUsers)
 		return resp, nil
 	})
+}
+
+// removeTokensOfDeletedUsers removes the tokens of the users whose last credential the records so far delete, except for keptUsers.
+// They are in the same batch, so that no failover can separate them from the deletion.
+func (d *decision) removeTokensOfDeletedUsers(keptUsers []string) {
+	owners := map[string]bool{}
+	for _, record := range d.records {
+		if removal, ok := record.(*wire.RemoveUserScramCredentialRecord); ok && !slices.Contains(keptUsers, removal.Name) {
+			// A request changes at most one credential of a user.
+			owners[auth.User(removal.Name).String()] = d.image.ScramCredentialCount(removal.Name) == 1
+		}
+	}
+
+	for token := range d.image.DelegationTokens() {
+		if owners[token.Owner] {
+			d.add(&wire.RemoveDelegationTokenRecord{TokenId: token.ID})
+		}
+	}
 }
 
 // scramChange is the result for one user: either a record or an error.

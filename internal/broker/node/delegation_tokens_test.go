@@ -30,9 +30,13 @@ func (c *rawClient) expireToken(t *wire.CreateDelegationTokenResponse, periodMs 
 	mustEqual(c.t, resp.ErrorCode, wire.None)
 }
 
-// authenticateWithToken runs a SCRAM exchange, and calls between before its last step.
-func (c *rawClient) authenticateWithToken(t *wire.CreateDelegationTokenResponse, between func()) (resp wire.SaslAuthenticateResponse) {
-	m := scram.Auth{User: t.TokenId, Pass: base64.StdEncoding.EncodeToString(t.Hmac), IsToken: true}.AsSha256Mechanism()
+func (c *rawClient) authenticateWithToken(t *wire.CreateDelegationTokenResponse, between func()) wire.SaslAuthenticateResponse {
+	return c.authenticateWithScram(scram.Auth{User: t.TokenId, Pass: base64.StdEncoding.EncodeToString(t.Hmac), IsToken: true}, between)
+}
+
+// authenticateWithScram runs a SCRAM exchange, and calls between before its last step.
+func (c *rawClient) authenticateWithScram(login scram.Auth, between func()) (resp wire.SaslAuthenticateResponse) {
+	m := login.AsSha256Mechanism()
 	c.roundTrip(handshake(m.Name()), 1, &wire.SaslHandshakeResponse{})
 	session, message, err := m.Authenticate(c.t.Context(), "")
 	if err != nil {

@@ -93,6 +93,7 @@ func (n *Node) connectPublisher() error {
 	}
 	n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
 		n.reconfigure,
+		n.disconnectDeletedUsers,
 		countNewElections,
 		n.logReplicaChanges,
 		n.snapshots.step,
@@ -117,6 +118,7 @@ func (n *Node) connectPublisher() error {
 
 		n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
 			n.reconfigure,
+			n.disconnectDeletedUsers,
 			strays.Step,
 			n.replicas.Apply,
 			n.notifyCoordinators, // needs the replicas' new roles

@@ -22,6 +22,15 @@ func (n *Node) hasScramCredential(mechanism int8, user string) bool {
 	return n.publisher.Image().ScramCredential(metadata.ScramKey{User: user, Mechanism: mechanism}) != nil
 }
 
+// disconnectDeletedUsers is a publisher step. It precedes those that can wait for a disk.
+func (n *Node) disconnectDeletedUsers(_ *metadata.Image, delta *metadata.Delta) {
+	for _, srv := range []*server.Server{n.server, n.controllerServer} {
+		if srv != nil && len(delta.ScramCredentials) > 0 {
+			api.DisconnectDeletedUsers(srv, delta)
+		}
+	}
+}
+
 // openAudit opens audit.log.file if it is configured.
 func (n *Node) openAudit() error {
 	const key = "audit.log.file"

@@ -22,6 +22,8 @@ import (
 type Conn struct {
 	// State is reserved for the handler, and Login for its authentication state.
 	State, Login any
+	// Credential is set by the handler if the client has logged in with something that can be revoked. Any goroutine may read it.
+	Credential atomic.Pointer[Credential]
 
 	srv        *Server
 	socket     net.Conn        // the accepted connection, underneath any TLS

@@ -164,10 +164,17 @@ func (s *Server) ConnectionCount() int {
 
 // Disconnect closes all open connections but keeps accepting new ones. It does not wait for requests to finish, because
 // they may be blocked indefinitely on an unresponsive disk.
-func (s *Server) Disconnect() {
+func (s *Server) Disconnect() { s.DisconnectIf(func(*Conn) bool { return true }) }
+
+// DisconnectIf is like Disconnect for the connections that match. matches runs under the server's lock.
+func (s *Server) DisconnectIf(matches func(*Conn) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for c := range s.open {
+		if !matches(c) {
+			continue
+		}
+
 		c.abort()
 		// The connection's goroutine may be stuck and unable to close the socket. This lets the client see the end anyway.
 		if nc, ok := c.socket.(interface{ CloseWrite() error }); ok {

@@ -34,6 +34,12 @@ type Security struct {
 	handshakes *handshakeSlots
 }
 
+// Credential names a SCRAM user in the metadata, or a delegation token and its owner.
+type Credential struct {
+	User    string
+	TokenID string // "" for a password
+}
+
 // session is the principal of a connection and the time until which it is valid.
 type session struct {
 	principal auth.Principal

@@ -107,6 +107,9 @@ func (h *Host) AdmitInBroker(opts *registry.Options, access config.ConsoleAccess
 			client := broker.ClientOf(access.Listener, broker.UserDialers(access.Listener)(user.Principal, from).Dial)
 			cluster := clusterauth.New(clusterauth.Options{Users: client, Only: access.Mechanisms, Timeout: loginTimeout, Now: time.Now})
 			user.SASL, err = cluster.VerifyPassword(ctx, name, password)
+			if err == nil && user.SASL.Name() != auth.Plain {
+				user.Deleted = func() bool { return broker.Image().ScramCredentialCount(name) == 0 }
+			}
 			return user, err
 		}
 	case access.Mode == config.ConsoleUsersFile:

@@ -16,6 +16,9 @@ type ConfiguredUsers struct {
 	Plain []string `json:"plain,omitempty"`
 }
 
+// Names returns all of the users. A name may be repeated.
+func (u ConfiguredUsers) Names() []string { return slices.Concat(u.Nodes, u.Secret, u.Plain) }
+
 // Advice says where the password of a user is defined and how to change it, or returns "" for an ordinary user. harmful is set if
 // the user must not be given a SCRAM credential.
 func (u ConfiguredUsers) Advice(user string) (advice string, harmful bool) {

@@ -187,6 +187,16 @@ func (i *Image) ScramCredential(key ScramKey) *ScramCredential {
 	return c
 }
 
+// ScramCredentialCount returns the number of mechanisms for which a user has a credential.
+func (i *Image) ScramCredentialCount(user string) (count int) {
+	for _, mechanism := range []int8{1, 2} {
+		if i.ScramCredential(ScramKey{user, mechanism}) != nil {
+			count++
+		}
+	}
+	return count
+}
+
 // ScramCredentials returns all credentials, sorted by user and mechanism.
 func (i *Image) ScramCredentials() iter.Seq[*ScramCredential] { return values(treeAll(&i.scram)) }
 

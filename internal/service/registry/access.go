@@ -26,6 +26,8 @@ type User struct {
 	Source PermissionSource
 	// SASL is the login with which a broker has accepted the password, for a service that connects as its users. It may be nil.
 	SASL sasl.Mechanism
+	// Deleted, if set, reports whether the user has been deleted since the login. It is called for every request.
+	Deleted func() bool
 }
 
 // ServeHTTP authenticates and serves a request from the network. Health checks need no login.

@@ -29,6 +29,7 @@ func NewGate(ctx context.Context, realm string, opts Options) *Gate {
 	g := &Gate{o: opts, realm: realm, name: strings.ToLower(realm), origins: http.NewCrossOriginProtection()}
 	g.logins = weblogin.New(ctx, weblogin.Options[User]{
 		Password: opts.Authenticate, Client: g.auditClient, Service: g.name, Now: opts.Now, Log: opts.Log, Audit: opts.Audit,
+		Revoked: func(user User) bool { return user.Deleted != nil && user.Deleted() },
 		Token: func(ctx context.Context, token string, _ netip.Addr) (User, error) {
 			return opts.AuthenticateToken(ctx, token)
 		},

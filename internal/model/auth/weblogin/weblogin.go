@@ -60,6 +60,8 @@ type Options[U any] struct {
 	// Password and Token return ErrCredentials for wrong credentials. Any other error means that they could not be checked.
 	Password func(ctx context.Context, user, password string, from netip.Addr) (U, error)
 	Token    func(ctx context.Context, token string, from netip.Addr) (U, error)
+	// Revoked, if set, reports whether a remembered user must be verified again although its Lifetime has not passed.
+	Revoked func(user U) bool
 	// Client describes a user in the audit log. It is also called if the login has failed.
 	Client func(user U, from netip.Addr) logging.Client
 	// Service is what the log calls the server, such as "schema registry".
@@ -218,7 +220,9 @@ func (v *Verifier[U]) verifyCounted(ctx context.Context, creds credentials[U], e
 // closed counts against no limit.
 func (v *Verifier[U]) verify(ctx context.Context, creds credentials[U]) (*Login[U], error) {
 	if login := v.last(creds.digest); login != nil && v.opts.Now().Before(login.expires) {
-		return login, nil
+		if v.opts.Revoked == nil || !v.opts.Revoked(login.User) {
+			return login, nil
+		}
 	}
 
 	// Concurrent requests with the same credentials share one check.
