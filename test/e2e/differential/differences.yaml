@@ -96,6 +96,17 @@
   kafka: Their number is unlimited.
   reason: An expired token must not keep a connection open.
 
+- name: deleted-users
+  section: Clusters
+  brolga: Deleting a user's last SCRAM credential [closes its connections and removes its delegation tokens](security.md#deleting-a-user).
+  kafka: The connections stay open, and the tokens stay valid.
+  reason: A deleted user must lose access.
+- name: dynamic-security-configs
+  section: Clusters
+  brolga: Dynamic configs for TLS, authentication and authorization are rejected, except for the key store and trust store of a listener with TLS.
+  kafka: It stores most of them, including some that it does not apply, such as `ssl.client.auth`.
+  reason: A protection that is shown must be applied.
+
 - name: error-messages
   section: Errors
   brolga: Error messages may have another wording, or be present where Kafka has none.
