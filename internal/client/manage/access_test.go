@@ -73,9 +73,9 @@ func TestOnlyEnabledScramMechanismsAreOffered(t *testing.T) {
 		t.Errorf("offered %v, %v", got.Mechanisms, err)
 	}
 	disabled := manage.NewPassword{Name: "eve", Password: "pw", Mechanism: "SCRAM-SHA-512"}
-	if done, err := f.dryRun().SetCredential(disabled, 0); err != nil || len(done.Warnings) != 1 {
+	if done, err := f.dryRun().CreateUser(disabled); err != nil || len(done.Warnings) != 1 {
 		t.Errorf("no warning for a disabled mechanism: %+v, %v", done, err)
 	}
-	f.check(errorOf(f.operation().SetCredential(manage.NewPassword{Name: "eve", Password: "pw"}, 0)))
+	f.check(errorOf(f.operation().CreateUser(manage.NewPassword{Name: "eve", Password: "pw"})))
 	f.check(f.client(login("eve")).Ping(t.Context()))
 }

@@ -107,6 +107,6 @@ func (ScramMechanism) Values() []string { return []string{"SCRAM-SHA-256", "SCRA
 // NewPassword creates a user or changes a user's password.
 type NewPassword struct {
 	Name      string         `json:"name"`
-	Mechanism ScramMechanism `json:"mechanism,omitempty" doc:"Default: the first enabled mechanism."`
+	Mechanism ScramMechanism `json:"mechanism,omitempty" doc:"Added to those that the user has. Default for a new user: the strongest enabled one."`
 	Password  string         `json:"password"`
 }

@@ -338,12 +338,14 @@ func (c *Client) AdviseOnUser(user, usual string) error {
 	return cmp.Or(err, errors.New(cmp.Or(advice, "user "+user+" "+usual)))
 }
 
-// SetPassword creates or replaces one credential of a user. An iteration count of 0 selects the default.
-func (c *Client) SetPassword(user, password string, credential ScramCredential) (jsontype.Done, error) {
-	return invoke(c, Target{Name: "setPassword"}, func(op *Operation) (jsontype.Done, error) {
-		in := NewPassword{Name: user, Mechanism: credential.Mechanism, Password: password}
-		return op.SetCredential(in, credential.Iterations)
-	})
+// CreateUser creates a user. It fails if the user has a SCRAM credential.
+func (c *Client) CreateUser(in NewPassword) (jsontype.Done, error) {
+	return invoke(c, Target{Name: "createUser"}, func(op *Operation) (jsontype.Done, error) { return op.CreateUser(in) })
+}
+
+// SetPassword replaces the password of a user for all of its mechanisms.
+func (c *Client) SetPassword(in NewPassword) (jsontype.Done, error) {
+	return invoke(c, Target{Name: "setPassword"}, func(op *Operation) (jsontype.Done, error) { return op.SetPassword(in) })
 }
 
 // DeleteUser deletes all SCRAM credentials of a user.

@@ -162,7 +162,7 @@ var routeOperations = []requiredOperations{
 		topic:  "DESCRIBE_CONFIGS", cluster: "DESCRIBE_CONFIGS",
 	},
 	{routes: []string{"changeTopicConfigs", "changeBrokerConfigs", "changeThrottle"}, topic: "ALTER_CONFIGS", cluster: "ALTER_CONFIGS"},
-	{routes: []string{"electLeaders", "addAcl", "addAclPreset", "removeAcl", "setPassword", "deleteUser"}, cluster: "ALTER"},
+	{routes: []string{"electLeaders", "addAcl", "addAclPreset", "removeAcl", "createUser", "setPassword", "deleteUser"}, cluster: "ALTER"},
 	{routes: []string{"planBalancing", "startBalancing", "changeBalancing"}, cluster: "ALTER"},
 	{routes: []string{"getTelemetry", "getClientSeries"}, cluster: "DESCRIBE_CONFIGS"},
 	{routes: []string{"saveSubscription", "deleteSubscription"}, cluster: "ALTER_CONFIGS"},

@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
 // ListUsers returns the users that have SCRAM credentials, and the mechanisms that the cluster has enabled.
@@ -98,19 +99,29 @@ func (m *Manager) saslMechanisms(ctx context.Context) (enabled []string) {
 // PasswordPlaceholder is the placeholder for a password in a displayed command line.
 const PasswordPlaceholder = "PASSWORD"
 
-// SetCredential creates or replaces one SCRAM credential of a user. An iteration count of 0 selects the default.
-func (op *Operation) SetCredential(req NewPassword, iterations int32) (jsontype.Done, error) {
+// CreateUser gives a user its first SCRAM credential. It fails if the user has one.
+func (op *Operation) CreateUser(req NewPassword) (jsontype.Done, error) {
+	return op.storePassword(req, true)
+}
+
+// SetPassword replaces the password of a user for all of its mechanisms, and for req.Mechanism if the user lacks that one.
+func (op *Operation) SetPassword(req NewPassword) (jsontype.Done, error) {
+	return op.storePassword(req, false)
+}
+
+// storePassword implements CreateUser and SetPassword. Kafka's API can only upsert, so it looks the user up first.
+func (op *Operation) storePassword(req NewPassword, create bool) (jsontype.Done, error) {
 	manager := op.Manager
 	enabled := manager.enabledScramMechanisms(op)
-	if req.Mechanism == "" && len(enabled) > 0 {
-		req.Mechanism = enabled[0]
+	if create {
+		req.Mechanism = cmp.Or(req.Mechanism, cmp.Or(enabled...), auth.ScramSHA512)
 	}
 
-	mechanism := scramMechanism(req.Mechanism)
+	added := scramMechanism(req.Mechanism)
 	switch {
 	case req.Name == "":
 		return jsontype.Done{}, failure.Invalid("name", "User name is required.")
-	case mechanism == 0:
+	case added == 0 && req.Mechanism != "":
 		return jsontype.Done{}, failure.Invalid("mechanism", "Select a mechanism.")
 	case req.Password == "":
 		return jsontype.Done{}, failure.Invalid("password", "Password is required.")
@@ -127,25 +138,59 @@ func (op *Operation) SetCredential(req NewPassword, iterations int32) (jsontype.
 		return jsontype.Done{}, failure.Invalid("", advice)
 	}
 
-	done := jsontype.Done{DryRun: op.DryRun, Message: fmt.Sprintf("Password of user %s set for %s.", req.Name, req.Mechanism),
-		Command: op.passwordCommand(req).String()}
+	users, err := manager.Resources().Users(op)
+	iterations, exists := users[req.Name]
+	action, message := "set-password", "The password of %s %s set for %s."
+	switch {
+	case err != nil:
+		return jsontype.Done{}, err
+	case create && exists:
+		return jsontype.Done{}, failure.Invalid("name", "User "+req.Name+" already exists. Change its password instead.")
+	case create:
+		action, message = "create", "User %s %s created with %s."
+	case !exists:
+		return jsontype.Done{}, failure.NotFound("User not found: " + req.Name + ".")
+	}
+
+	command := manager.BrolgaCommand("user", action).On(req.Name)
+	mechanisms := slices.Sorted(maps.Keys(iterations))
+	if added != 0 && iterations[added] == 0 {
+		mechanisms = append(mechanisms, added)
+		command = command.Add("--mechanism", string(req.Mechanism))
+	}
+
+	done := jsontype.Done{DryRun: op.DryRun, Command: command.String()}
 	if advice != "" {
 		done.Warnings = []string{advice}
 	}
-	if !slices.Contains(enabled, req.Mechanism) {
-		done.Warnings = append(done.Warnings,
-			fmt.Sprintf("%s cannot log in with %s until it is added to sasl.enabled.mechanisms.", req.Name, req.Mechanism))
+	var names []string
+	for _, mechanism := range mechanisms { // Kafka rejects two changes to a user in one request
+		if !op.DryRun {
+			change := kadm.UpsertSCRAM{User: req.Name, Mechanism: mechanism, Iterations: iterations[mechanism], Password: req.Password}
+			err = manager.Resources().SetCredential(op, change)
+		}
+		if err != nil && names != nil {
+			partial, _ := failure.Explain(err)
+			partial.Message = fmt.Sprintf("The password was set for %s, but not for %s. %s", names[0], mechanism, partial.Message)
+			return jsontype.Done{}, partial
+		}
+		if err != nil {
+			return jsontype.Done{}, err
+		}
+
+		names = append(names, mechanism.String())
+		if !slices.Contains(enabled, ScramMechanism(mechanism.String())) {
+			done.Warnings = append(done.Warnings,
+				fmt.Sprintf("%s cannot log in with %s until it is added to sasl.enabled.mechanisms.", req.Name, mechanism))
+		}
 	}
 
 	if op.DryRun {
+		done.Message = fmt.Sprintf(message, req.Name, "will be", strings.Join(names, ", "))
 		return done, nil
 	}
-
-	change := kadm.UpsertSCRAM{User: req.Name, Mechanism: mechanism, Iterations: iterations, Password: req.Password}
-	if err := manager.Resources().SetCredential(op, change); err != nil {
-		return jsontype.Done{}, err
-	}
-	op.LogChange(history.Event{Sentence: fmt.Sprintf("Password of user %s set for %s.", req.Name, req.Mechanism)})
+	done.Message = fmt.Sprintf(message, req.Name, "was", strings.Join(names, ", "))
+	op.LogChange(history.Event{Sentence: done.Message})
 	return done, nil
 }
 
@@ -194,19 +239,6 @@ func (op *Operation) DeleteCredentials(name string) (jsontype.Done, error) {
 	}
 	op.LogChange(history.Event{Sentence: fmt.Sprintf("User %s was deleted.", name)})
 	return done, nil
-}
-
-// passwordCommand returns the command that sets the password for one mechanism. The native commands prompt for it.
-func (op *Operation) passwordCommand(req NewPassword) *Command {
-	users, _ := op.Manager.Admin.DescribeUserSCRAMs(op, req.Name) // an unknown user is an error
-	switch credentials := users[req.Name].CredInfos; {
-	case len(credentials) == 0:
-		return op.Manager.BrolgaCommand("user", "create").On(req.Name).Add("--mechanism", string(req.Mechanism))
-	case len(credentials) == 1 && credentials[0].Mechanism == scramMechanism(req.Mechanism):
-		return op.Manager.BrolgaCommand("user", "set-password").On(req.Name)
-	}
-	credential := fmt.Sprintf("%s=[password=%s]", req.Mechanism, PasswordPlaceholder) // set-password would change the other mechanism too
-	return op.Manager.ToolCommand("kafka-configs", "--alter", "--entity-type", "users", "--entity-name", req.Name, "--add-config", credential)
 }
 
 // scramMechanism returns the number of a mechanism in the protocol, or 0.

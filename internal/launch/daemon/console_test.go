@@ -162,9 +162,8 @@ func TestConsoleDeletesUsers(t *testing.T) {
 			t.Fatalf("%s: %s", method, text)
 		}
 	}
-	for _, mechanism := range []string{"SCRAM-SHA-256", "SCRAM-SHA-512"} {
-		send(http.MethodPost, users, `{"name":"ada","mechanism":"`+mechanism+`","password":"pw"}`)
-	}
+	send(http.MethodPost, users, `{"name":"ada","mechanism":"SCRAM-SHA-256","password":"pw"}`)
+	send(http.MethodPatch, users, `{"name":"ada","mechanism":"SCRAM-SHA-512","password":"pw"}`)
 	send(http.MethodDelete, users+"/ada", "")
 	if text := fetchText(t, users); strings.Contains(text, "ada") {
 		t.Errorf("still there: %s", text)

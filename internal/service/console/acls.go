@@ -109,9 +109,8 @@ func (c *call) addACLPreset(in manage.ACLPreset) (manage.ACLPresetResult, error)
 	return v, err
 }
 
-// setPassword creates a user or changes a user's password.
 func (c *call) setPassword(in manage.NewPassword) (jsontype.Done, error) {
-	done, err := c.SetCredential(in, 0) // with the default number of iterations
+	done, err := c.SetPassword(in)
 	c.recheckSessions(in.Name, err)
 	return done, err
 }

@@ -138,7 +138,7 @@ func TestPasswordChangeEndsSessions(t *testing.T) {
 	w.extra = http.Header{}
 	w.login("root", "pw")
 	root := w.extra
-	trial := get[jsontype.Done](w, "POST", "users?dryRun=true", manage.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-256", Password: "n3w"})
+	trial := get[jsontype.Done](w, "PATCH", "users?dryRun=true", manage.NewPassword{Name: "ada", Password: "n3w"})
 	if want := "brolga user set-password ada"; !strings.HasPrefix(trial.Command, want) {
 		t.Errorf("command %q does not start with %q", trial.Command, want)
 	}
@@ -148,7 +148,9 @@ func TestPasswordChangeEndsSessions(t *testing.T) {
 	if strings.Contains(trial.Command, "n3w") {
 		t.Errorf("command %q reveals the password", trial.Command)
 	}
-	get[jsontype.Done](w, "POST", "users", manage.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-256", Password: "n3w"})
+	w.rejected("POST", "users", manage.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-512", Password: "n3w"}, 400, "INVALID_REQUEST")
+	w.rejected("PATCH", "users", manage.NewPassword{Name: "nobody", Password: "n3w"}, 404, "NOT_FOUND")
+	get[jsontype.Done](w, "PATCH", "users", manage.NewPassword{Name: "ada", Password: "n3w"})
 	waittest.Until(t, "ada is asked for her new password", func() bool {
 		w.extra = ada
 		status, _ := w.send("GET", "topics", nil)

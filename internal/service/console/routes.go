@@ -211,7 +211,8 @@ func (t *routeTable) access() {
 	t.post(c+"/roles", "changeRole", "Add members to a role or remove them. The first member creates the role.", change((*call).changeRole))
 	t.del(c+"/roles/{role}", "deleteRole", "Remove all members of a role. Its ACLs remain.", changeWithoutBody((*call).deleteRole))
 	t.get(c+"/users", "listUsers", "List the users that have SCRAM credentials.", noInput((*call).ListUsers))
-	t.post(c+"/users", "setPassword", "Create a user or change a user's password.", change((*call).setPassword))
+	t.post(c+"/users", "createUser", "Create a user. This fails if the user has a SCRAM credential.", change((*call).CreateUser))
+	t.patch(c+"/users", "setPassword", "Change a user's password for all of its mechanisms.", change((*call).setPassword))
 	t.del(c+"/users/{user}", "deleteUser", "Delete a user's SCRAM credentials.", changeWithoutBody((*call).deleteUser))
 }
 

@@ -173,6 +173,7 @@ func commands(t *testing.T) (all []string) {
 var bodies = map[string]string{
 	"createTopic": `{"name":"created","partitions":1}`, "copyMessages": `{"position":"oldest","to":"copy"}`,
 	"restoreTopic": `{"topic":"t","as":"again"}`, "setPassword": `{"name":"u","password":"a long password"}`,
+	"createUser": `{"name":"u","password":"a long password"}`,
 }
 
 // deadline is the promised ten seconds, with an allowance for a busy machine.

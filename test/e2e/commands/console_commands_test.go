@@ -117,7 +117,7 @@ func changes() []offer {
 			`"transactionalId":"t","idempotent":true,"pattern":"PREFIXED"}`, exported, ""},
 		{"changeRole", "/roles", `{"name":"team","members":["User:a","User:b c"]}`, exported, ""},
 		{"deleteRole", "/roles/team", "", exported, ""},
-		{"setPassword", "/users", `{"name":"a b","mechanism":"SCRAM-SHA-256","password":"secret"}`, "brolga user list", ""},
+		{"createUser", "/users", `{"name":"a b","mechanism":"SCRAM-SHA-256","password":"secret"}`, "brolga user list", ""},
 		{"setPassword", "/users", `{"name":"a b","mechanism":"SCRAM-SHA-512","password":"secret"}`, "brolga user list", ""},
 		{"deleteUser", "/users/a%20b", "", "brolga user list", ""},
 		{"changeQuotas", "/quotas", `{"entity":{"user":"a b","clientId":""},"set":[{"key":"producer_byte_rate","value":2e7}]}`, exported, ""},

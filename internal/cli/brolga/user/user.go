@@ -1,7 +1,6 @@
 package user
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
@@ -94,9 +94,7 @@ func userCreate(env *process.Env) *cobra.Command {
 				return fmt.Errorf("user %s already exists; to change the password, use brolga user set-password", user)
 			}
 
-			mechanism := cmp.Or(flags.mechanism, cmp.Or(list.Mechanisms...), auth.ScramSHA512)
-			message := fmt.Sprintf("User %s %s created with %s.", user, action.Tense(c.DryRun, "will be", "was"), mechanism)
-			return setPassword(c, user, flags.file, []manage.ScramCredential{{Mechanism: mechanism}}, message)
+			return storePassword(c, user, flags, c.Cluster.CreateUser)
 		}),
 	})
 	flags.register(env, cmd, "`mechanism`, by default the strongest that is enabled")
@@ -117,42 +115,30 @@ func userSetPassword(env *process.Env) *cobra.Command {
 				return err
 			}
 
-			credentials := credentialsOf(list, args[0])
-			if credentials == nil {
+			if credentialsOf(list, args[0]) == nil {
 				return c.Cluster.AdviseOnUser(args[0], "does not exist; use brolga user create")
 			}
-			present := slices.ContainsFunc(credentials, func(v manage.ScramCredential) bool { return v.Mechanism == flags.mechanism })
-			if flags.mechanism != "" && !present {
-				credentials = append(credentials, manage.ScramCredential{Mechanism: flags.mechanism})
-			}
-
-			message := fmt.Sprintf("The password of %s %s set for %s.", args[0], action.Tense(c.DryRun, "will be", "was"), mechanismsOf(credentials))
-			return setPassword(c, args[0], flags.file, credentials, message)
+			return storePassword(c, args[0], flags, c.Cluster.SetPassword)
 		}),
 	})
 	flags.register(env, cmd, "`mechanism` to add to those that the user has")
 	return cmd
 }
 
-// setPassword obtains a new password, sets it for each of the credentials, and reports message.
-func setPassword(c action.Call, user, file string, credentials []manage.ScramCredential, message string) error {
-	password, err := newPassword(c, user, file)
+// storePassword obtains a new password, passes it to store, and reports the result.
+func storePassword(c action.Call, user string, flags passwordFlags, store func(manage.NewPassword) (jsontype.Done, error)) error {
+	password, err := newPassword(c, user, flags.file)
+	if err != nil {
+		return err
+	}
+	done, err := store(manage.NewPassword{Name: user, Mechanism: flags.mechanism, Password: password})
 	if err != nil {
 		return err
 	}
 
-	change := &action.Change{Message: message, Changed: true}
+	change := &action.Change{Message: done.Message, Changed: true}
+	change.Warnings = done.Warnings
 	change.Add(action.NamedResult{Name: user})
-	for i, credential := range credentials { // Kafka rejects two changes to a user in one request
-		done, err := c.Cluster.SetPassword(user, password, credential)
-		if err != nil && i > 0 {
-			return fmt.Errorf("the password was set for %s, but not for %s: %w", mechanismsOf(credentials[:i]), credential.Mechanism, err)
-		}
-		if err != nil {
-			return err
-		}
-		change.Warnings = append(change.Warnings, done.Warnings...)
-	}
 	return c.Report(change)
 }
 
@@ -175,8 +161,8 @@ func userDelete(env *process.Env) *cobra.Command {
 	cmd := native.New(env, native.Spec{
 		Use: "delete USER...", Short: "Delete users", Connect: native.Cluster, Effect: native.Destroys,
 		Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Users},
-		Long: "Delete all SCRAM credentials of users. Their ACLs, roles and quotas remain, and would apply to a new user with the " +
-			"same name.",
+		Long: "Delete all SCRAM credentials of users. A brolga cluster also closes their connections and revokes their delegation tokens. " +
+			"Their ACLs, roles and quotas remain, and would apply to a new user with the same name.",
 		Example: "brolga user delete alice",
 		Run: action.Connected(func(c action.Call, args []string) error {
 			return c.DeleteAll("User", "credentials", args, ifExists, func(names []string, ifExists bool) (manage.BulkResult, error) {

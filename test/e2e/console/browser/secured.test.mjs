@@ -183,7 +183,7 @@ test("changing a password logs the user out", { timeout: 90_000 }, async (t) => 
       await page.getByRole("button", { name: button }).click();
       if (name) await dialog.getByLabel("Name", { exact: true }).fill(name);
       await dialog.getByLabel("Password", { exact: true }).fill(password);
-      await assertCommand(dialog, /brolga user (create|set-password) |password=PASSWORD/);
+      await assertCommand(dialog, /brolga user (create|set-password) /);
       await dialog.locator("button[type=submit]").click();
       await dialog.waitFor({ state: "detached" });
     };

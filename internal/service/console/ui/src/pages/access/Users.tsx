@@ -63,7 +63,10 @@ export function Users() {
           onDone={users.reload}
           change={{ method: "DELETE", path: api(id, `/users/${seg(deleting)}`) }}
         >
-          <p>{deleting} will no longer be able to authenticate. Open connections and the user's ACLs are not affected.</p>
+          <p>
+            {deleting} will no longer be able to authenticate. A brolga cluster also closes the user's connections and revokes its
+            delegation tokens. The user's ACLs are not affected.
+          </p>
         </ChangeDialog>
       )}
     </>
@@ -120,6 +123,10 @@ function PasswordDialog({ user, mechanisms, onClose, onDone }: PasswordProps) {
   const [name, setName] = useState(user);
   const [mechanism, setMechanism] = useState(mechanisms[0]);
   const [password, setPassword] = useState("");
+  const path = api(id, "/users");
+  const change = user
+    ? ({ method: "PATCH", path, body: { name, password } } as const)
+    : ({ method: "POST", path, body: { name, mechanism, password } } as const);
 
   return (
     <ChangeDialog
@@ -128,7 +135,7 @@ function PasswordDialog({ user, mechanisms, onClose, onDone }: PasswordProps) {
       onClose={onClose}
       onDone={onDone}
       fields={["name", "password"]}
-      change={name && password ? { method: "POST", path: api(id, "/users"), body: { name, mechanism, password } } : undefined}
+      change={name && password ? change : undefined}
     >
       {(dryRun) => (
         <>
@@ -146,13 +153,17 @@ function PasswordDialog({ user, mechanisms, onClose, onDone }: PasswordProps) {
               onChange={(e) => setPassword(e.target.value)}
             />
           </Field>
-          <Field label="Mechanism" hint="Only mechanisms in sasl.enabled.mechanisms are listed">
-            <select className="input" value={mechanism} onChange={(e) => setMechanism(e.target.value as ScramMechanism)}>
-              {mechanisms.map((m) => (
-                <option key={m}>{m}</option>
-              ))}
-            </select>
-          </Field>
+          {user ? (
+            <p className="muted">The new password replaces the old one for all of the user's mechanisms.</p>
+          ) : (
+            <Field label="Mechanism" hint="Only mechanisms in sasl.enabled.mechanisms are listed">
+              <select className="input" value={mechanism} onChange={(e) => setMechanism(e.target.value as ScramMechanism)}>
+                {mechanisms.map((m) => (
+                  <option key={m}>{m}</option>
+                ))}
+              </select>
+            </Field>
+          )}
         </>
       )}
     </ChangeDialog>
