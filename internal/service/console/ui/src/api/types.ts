@@ -3566,7 +3566,7 @@ export type ScramMechanism = "SCRAM-SHA-256" | "SCRAM-SHA-512";
 
 export interface NewPassword {
   name: string;
-  /** Default: the first enabled mechanism. */
+  /** Added to those that the user has. Default for a new user: the strongest enabled one. */
   mechanism?: ScramMechanism;
   password: string;
 }
@@ -3926,7 +3926,8 @@ export const routes = {
   changeRole: { method: "POST", path: "/clusters/{cluster}/roles", form: "application/json", changes: true },
   deleteRole: { method: "DELETE", path: "/clusters/{cluster}/roles/{role}", form: "application/json", changes: true },
   listUsers: { method: "GET", path: "/clusters/{cluster}/users", form: "application/json", changes: false },
-  setPassword: { method: "POST", path: "/clusters/{cluster}/users", form: "application/json", changes: true },
+  createUser: { method: "POST", path: "/clusters/{cluster}/users", form: "application/json", changes: true },
+  setPassword: { method: "PATCH", path: "/clusters/{cluster}/users", form: "application/json", changes: true },
   deleteUser: { method: "DELETE", path: "/clusters/{cluster}/users/{user}", form: "application/json", changes: true },
   getPartitioner: { method: "GET", path: "/learn/partitioner", form: "application/json", changes: false },
   getLearnFacts: { method: "GET", path: "/clusters/{cluster}/learn", form: "application/json", changes: false },
@@ -4190,7 +4191,9 @@ export interface Api {
   deleteRole: { params: { cluster: string; role: string }; query: DryRun; body: undefined; answer: Done };
   /** List the users that have SCRAM credentials. */
   listUsers: { params: { cluster: string }; query: undefined; body: undefined; answer: UserList };
-  /** Create a user or change a user's password. */
+  /** Create a user. This fails if the user has a SCRAM credential. */
+  createUser: { params: { cluster: string }; query: DryRun; body: NewPassword; answer: Done };
+  /** Change a user's password for all of its mechanisms. */
   setPassword: { params: { cluster: string }; query: DryRun; body: NewPassword; answer: Done };
   /** Delete a user's SCRAM credentials. */
   deleteUser: { params: { cluster: string; user: string }; query: DryRun; body: undefined; answer: Done };
