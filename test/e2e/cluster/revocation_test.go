@@ -22,6 +22,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/auth/authtest"
 	"github.com/brolga-io/brolga/test/framework/fleet"
 	"github.com/brolga-io/brolga/test/framework/harness"
 )
@@ -124,6 +125,27 @@ func TestDeletingAUserRevokesItOnEveryBroker(t *testing.T) {
 		}
 		connectOnce(t, address, tokens["admin"])
 	}
+}
+
+// TestNodesSurviveTheDeletionOfTheirStoredPassword verifies that nodes which have logged in with a stored credential, as they must with
+// Kafka, go on with the password in their configuration.
+func TestNodesSurviveTheDeletionOfTheirStoredPassword(t *testing.T) {
+	t.Parallel()
+	f := securedControllers(t, 3, authtest.NewAuthority(t))
+	for _, n := range f.Nodes {
+		f.Format(t, n, "--add-scram", "SCRAM-SHA-512=[name=node,password=right]")
+		n.Start(t)
+	}
+	f.AwaitBrokers(t, 3)
+
+	// A node that restarts logs in to nodes that have the metadata by then.
+	n := f.Nodes[2]
+	n.Stop(t)
+	n.Start(t)
+	f.AwaitBrokers(t, 3)
+
+	wantOutput(t, 0, "user delete node --yes --bootstrap-server "+n.Address)
+	produceOneRecord(t, f)
 }
 
 func TestConsoleChangesAPasswordForAllMechanisms(t *testing.T) {

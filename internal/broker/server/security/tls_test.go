@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
@@ -67,6 +68,20 @@ func TestCertificatesAreRenewed(t *testing.T) {
 			t.Errorf("a store that does not do was used, or not told of once:\n%s", n.text)
 		}
 	}
+}
+
+func TestCertificateIsRotatedWithADynamicConfig(t *testing.T) {
+	t.Parallel()
+	n, authority, dir := startTLS(t, []string{"localhost"})
+	path := filepath.Join(dir, "next.pem")
+	next := authority.Store(path, "node", "localhost")
+	admin := n.client(kgo.DialTLSConfig(&tls.Config{RootCAs: authority.Trust(filepath.Join(t.TempDir(), "trust.pem"))}))
+
+	change := []kadm.AlterConfig{{Name: "listener.name.ssl.ssl.keystore.location", Value: &path}}
+	if result := must(admin.AlterBrokerConfigs(t.Context(), change, 1))(t)[0]; result.Err != nil {
+		t.Fatalf("%v: %s", result.Err, result.ErrMessage)
+	}
+	waittest.Until(t, "the new certificate is presented", func() bool { return n.handshake(authority).PeerCertificates[0].Equal(next.Leaf) })
 }
 
 // TestTrustIsRenewed verifies that after the trust store changes, only clients certified by the new CA are accepted.
