@@ -241,6 +241,22 @@
     - {field: 'ShareFetch\.Responses(\[[^.]*)?', kafka: 'absent|null', brolga: &no-records '\{+Partitions:\{\{\}\} TopicId:[^ ]*'}
     - {field: 'ShareFetch\.Responses(\[[^.]*)?', kafka: *no-records, brolga: 'absent|null'}
 
+- name: default-replication-factor
+  section: Topics
+  brolga: >-
+    If no node sets `default.replication.factor`, a new topic gets one replica per registered, uncordoned broker, up to three. DescribeConfigs reports that number. If only brokers set it, the highest value applies.
+  kafka: >-
+    The controller's value applies, and is 1 by default.
+  reason: >-
+    A topic should survive the loss of a disk.
+- name: replica-on-stopping-broker
+  section: Topics
+  brolga: >-
+    A broker that is shutting down gets a replica of a new partition if the other brokers are too few.
+  kafka: >-
+    The request fails with `INVALID_REPLICATION_FACTOR`.
+  reason: >-
+    Topics can be created during a rolling restart.
 - name: auto-creation
   section: Topics
   brolga: A Metadata request that creates a topic returns that topic.
