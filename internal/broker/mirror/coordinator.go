@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -59,6 +60,8 @@ type coordinator struct {
 	// nil before the first. It is replaced, never modified.
 	findings Findings
 	counts   group.OffsetCounts
+	// recording keeps run and sync-group from undoing each other's changes of the recorded groups.
+	recording sync.Mutex
 
 	// The remaining fields belong to run.
 	client *client
@@ -234,9 +237,11 @@ func (c *coordinator) storePending() {
 		return
 	}
 
-	groups := recordedGroups(reports.image, c.name)
+	c.recording.Lock()
+	groups := recordedGroups(c.m.image.Load(), c.name)
 	groups.update(reports.image, snap, reached)
 	c.recordGroups(groups) // after a failure, the earlier start offsets remain, which only repeats more jobs
+	c.recording.Unlock()
 
 	counts := snap.countOffsets(reached)
 	c.m.locked(func() { c.counts = counts })

@@ -9,38 +9,16 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/controller"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/mirrorgroup"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// groupState is what a group of the source gets at a handover. Its JSON is kept in a metadata.MirrorResource, so the tags must not change.
-type groupState struct {
-	// Configs are those that the source sets for the group itself.
-	Configs map[string]string `json:"configs,omitempty"`
-	Share   bool              `json:"share,omitempty"`
-	// Starts has an entry for the local ID of each topic that the group reads. For a share group, it has the start offsets by partition.
-	Starts map[string][]int64 `json:"starts,omitempty"`
-}
-
-// start returns the start offset of a partition. Without one, it is 0, so that no job is skipped.
-func (g groupState) start(topicID string, partition int32) int64 {
-	if starts := g.Starts[topicID]; int(partition) < len(starts) {
-		return starts[partition]
-	}
-	return 0
-}
-
 // groupStates has the states of groups by name.
-type groupStates map[string]groupState
+type groupStates map[string]mirrorgroup.State
 
 // recordedGroups returns a copy of the states that are stored for a mirror.
 func recordedGroups(image *metadata.Image, mirror string) groupStates {
-	groups := groupStates{}
-	for name, document := range image.Config(metadata.MirrorResource, mirror) {
-		var g groupState
-		_ = json.Unmarshal([]byte(document), &g) // recordGroups has marshaled it
-		groups[name] = g
-	}
-	return groups
+	return mirrorgroup.Recorded(image, mirror)
 }
 
 // names returns the sorted names of the share groups, or of the other groups.
@@ -72,7 +50,7 @@ func (s groupStates) update(image *metadata.Image, snap *snapshot, reached map[s
 				fresh[id] = make([]int64, len(topic.ends))
 			}
 
-			limit := g.start(id, o.Partition)
+			limit := g.Start(id, o.Partition)
 			if reached[o.Topic] != nil {
 				limit = topic.ends[o.Partition].offset
 			}
@@ -87,11 +65,13 @@ func (s groupStates) update(image *metadata.Image, snap *snapshot, reached map[s
 			id, _ := wire.ParseUUID(key) // an invalid ID matches no topic
 			return image.TopicByID(id) == nil
 		})
-		s[source.name] = groupState{Configs: g.Configs, Share: source.isShareGroup(), Starts: starts}
+		g.Share, g.Starts = source.isShareGroup(), starts
+		s[source.name] = g
 	}
 }
 
 // recordGroups stores the states that have changed, and removes those that a handover does not need. It reports whether all are stored.
+// The caller must have held c.recording since it read them.
 func (c *coordinator) recordGroups(groups groupStates) (complete bool) {
 	stored := c.m.image.Load().Config(metadata.MirrorResource, c.name)
 	var changes []controller.MirrorGroup
@@ -141,7 +121,7 @@ func (l *link) readGroupConfigs(source *client, def *metadata.Mirror, groups gro
 		source.hidesConfigured = resp.ErrorCode == wire.ClusterAuthorizationFailed
 		for _, r := range resp.ConfigResources {
 			if _, known := groups[r.ResourceName]; !known {
-				groups[r.ResourceName] = groupState{}
+				groups[r.ResourceName] = mirrorgroup.State{}
 			}
 		}
 	}

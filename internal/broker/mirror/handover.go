@@ -11,10 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/mirrorgroup"
 )
-
-// deadLetterTopicKey is the group config that names a topic to which the brokers write.
-const deadLetterTopicKey = "errors.deadletterqueue.topic.name"
 
 // handover gives topics that are about to become writable, and their groups, the source's configs and start offsets.
 type handover struct {
@@ -48,16 +46,17 @@ func (h *handover) run(req *adminapi.MirrorChange, groups groupStates) {
 	}
 
 	var starts []group.MirroredOffsets
-	for _, name := range slices.DeleteFunc(sortedKeys(groups), func(name string) bool { return !h.def.MatchesGroup(name) }) {
+	for _, name := range sortedKeys(groups) {
 		g := groups[name]
-		topicIDs := slices.DeleteFunc(sortedKeys(g.Starts), func(id string) bool { return copies[id] == nil })
-		if len(topicIDs) > 0 || len(g.Starts) == 0 || slices.Contains(req.Groups, name) {
-			configs = append(configs, g.configsOf(name)...)
+		if !h.def.MatchesGroup(name) || (!g.MovesWith(copies) && !slices.Contains(req.Groups, name)) {
+			continue
 		}
-		for _, id := range topicIDs {
-			if g.Share {
+
+		configs = append(configs, h.configsOf(name, g)...)
+		for _, id := range sortedKeys(g.Starts) {
+			if g.Share && copies[id] != nil {
 				starts = append(starts, group.MirroredOffsets{
-					Group: name, Offsets: reports.startsOf(g, copies[id]), Share: true, Rewind: true, DryRun: h.dryRun,
+					Group: name, Offsets: markSynced(g, reports.startsOf(g, copies[id])), Share: true, Rewind: true, DryRun: h.dryRun,
 				})
 			}
 		}
@@ -68,8 +67,29 @@ func (h *handover) run(req *adminapi.MirrorChange, groups groupStates) {
 	h.storeStarts(starts)
 }
 
-// configsOf returns the group's configs, sorted by key.
-func (g groupState) configsOf(name string) (configs []controller.MirrorConfig) {
+// configsOf returns a group's configs, without a dead-letter topic that this cluster must not or cannot use. It warns of that, and of the
+// configs that only this cluster sets.
+func (h *handover) configsOf(name string, g mirrorgroup.State) (configs []controller.MirrorConfig) {
+	image := h.m.image.Load()
+	warn := func(reason string) { h.warnings = append(h.warnings, issue{Group: name, Reason: reason}) }
+
+	local := image.Config(metadata.GroupResource, name)
+	for _, key := range sortedKeys(local) {
+		if _, set := g.Configs[key]; !set {
+			warn(fmt.Sprintf("this cluster's %s=%s stays, although the source is not known to set it", key, local[key]))
+		}
+	}
+
+	if topic := g.Configs[config.DeadLetterTopicKey]; topic != "" {
+		file := h.m.newClient(identityOf(h.def))
+		unreadable := file.load() // after an error, it permits nothing
+		if !file.topics.matches(topic) {
+			warn(g.OmitDeadLetterTopic(cmp.Or(textOf(unreadable), "the connection file does not permit that topic")))
+		} else if image.TopicByName(topic) == nil { // failed records would wait for it, and block their keys
+			warn(g.OmitDeadLetterTopic("this cluster has no such topic"))
+		}
+	}
+
 	for _, key := range sortedKeys(g.Configs) {
 		configs = append(configs, controller.MirrorConfig{Type: metadata.GroupResource, Name: name, Key: key, Value: g.Configs[key]})
 	}
@@ -77,9 +97,9 @@ func (g groupState) configsOf(name string) (configs []controller.MirrorConfig) {
 }
 
 // startsOf returns a share group's start offset for every partition of a topic, within the records that the leaders have.
-func (r *leaderReports) startsOf(g groupState, t *metadata.Topic) (offsets []group.MirroredOffset) {
+func (r *leaderReports) startsOf(g mirrorgroup.State, t *metadata.Topic) (offsets []group.MirroredOffset) {
 	for number := range t.Partitions() {
-		o := group.MirroredOffset{Topic: t.Name, Partition: number, Offset: g.start(t.ID.String(), number)}
+		o := group.MirroredOffset{Topic: t.Name, TopicID: t.ID, Partition: number, Offset: g.Start(t.ID.String(), number)}
 		if local := r.partitions[metadata.PartitionID{TopicID: t.ID, Partition: number}]; local != nil {
 			o.Offset, o.End = min(max(o.Offset, local.Start), local.HighWatermark), local.HighWatermark
 		}
@@ -90,17 +110,6 @@ func (r *leaderReports) startsOf(g groupState, t *metadata.Topic) (offsets []gro
 
 // adoptConfigs sets the configs that have no value in this cluster, and names each of the others that differs.
 func (h *handover) adoptConfigs(configs []controller.MirrorConfig) {
-	file := h.m.newClient(identityOf(h.def))
-	unreadable := file.load() // after an error, it permits nothing
-	configs = slices.DeleteFunc(configs, func(c controller.MirrorConfig) bool {
-		topic := strings.TrimSpace(c.Value)
-		forbidden := c.Key == deadLetterTopicKey && topic != "" && !file.topics.matches(topic)
-		if forbidden {
-			h.warnings = append(h.warnings, notApplied(c, cmp.Or(textOf(unreadable), "the connection file does not permit that topic")))
-		}
-		return forbidden
-	})
-
 	for chunk := range slices.Chunk(configs, namesPerRequest) {
 		result, err := h.m.o.Controller.AdoptConfigs(controller.MirrorConfigs{Mirror: h.def.Name, Configs: chunk, ValidateOnly: h.dryRun})
 		err = h.m.awaitApplied(result.Offset, err)
@@ -115,7 +124,7 @@ func (h *handover) adoptConfigs(configs []controller.MirrorConfig) {
 }
 
 func notApplied(c controller.MirrorConfig, cause string) issue {
-	reason := fmt.Sprintf("the source's %.200s=%.300s is not applied: %s", c.Key, c.Value, cause)
+	reason := mirrorgroup.NotApplied(c.Key, c.Value, cause)
 	if c.Type == metadata.TopicResource {
 		return issue{Topic: c.Name, Reason: reason}
 	}

@@ -117,6 +117,26 @@ func TestLowerStartOffsetWins(t *testing.T) {
 	})
 }
 
+func TestPositionFromSyncGroupStaysUnlessTheSourceGoesBack(t *testing.T) {
+	forBothStops(t, func(s *scene, plan, stop string) {
+		for _, group := range []string{"moved", "working", "rewound"} {
+			s.source.setStart(group, "t", 1)
+			s.do(s.dest, "brolga mirror sync-group m "+group)
+		}
+		s.dest.setStart("moved", "t", 2)
+		s.dest.setStart("rewound", "t", 2)
+		s.source.setStart("rewound", "t", 0)
+		s.dest.expectJobs("working", "b")
+		s.awaitRecorded()
+		s.see(s.dest, plan, "group rewound: [^\n]*the lower one wins")
+		s.seeNo(plan, "group (moved|working):")
+
+		s.do(s.dest, stop)
+		s.dest.expectStart("moved", "t", 2)
+		s.dest.expectStart("rewound", "t", 0)
+	})
+}
+
 func TestPartitionsWithoutAStartOffsetSkipNoJobs(t *testing.T) {
 	forBothStops(t, func(s *scene, _, stop string) {
 		s.proxy.set(func(_, resp wire.Message) {
@@ -231,6 +251,28 @@ func TestSourceChoosesOnlyADeadLetterTopicThatTheFilePermits(t *testing.T) {
 		s.dest.expectGroupConfigs("", "secret")
 		s.dest.expectConfigs("dlq.permitted",
 			`\[errors.deadletterqueue.group.enable=true max.message.bytes=9000000 retention.ms=1209600000\]`)
+	})
+}
+
+func TestGroupKeepsItsFailedRecordsIfItsDeadLetterTopicIsMissing(t *testing.T) {
+	forBothStops(t, func(s *scene, plan, stop string) {
+		s.do(s.source, "kafka-configs --alter --group workers --add-config "+
+			"errors.deadletterqueue.topic.name=dlq.missing,share.failed.records=drop,share.delivery.order=key")
+		s.awaitRecorded()
+		s.see(s.dest, plan, "group workers: the source's errors.deadletterqueue.topic.name=dlq.missing is not applied: "+
+			"this cluster has no such topic; neither is share.failed.records=drop")
+
+		s.do(s.dest, stop)
+		s.dest.expectGroupConfigs("share.delivery.order=key", "workers")
+	})
+}
+
+func TestReportNamesTheConfigsThatOnlyTheDestinationSets(t *testing.T) {
+	forBothStops(t, func(s *scene, plan, _ string) {
+		s.source.setStart("workers", "t", 1)
+		s.do(s.dest, "brolga group alter workers --set share.delivery.count.limit=2")
+		s.awaitRecorded()
+		s.see(s.dest, plan, "group workers: this cluster's share.delivery.count.limit=2 stays, although the source is not known to set it")
 	})
 }
 

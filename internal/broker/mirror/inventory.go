@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/broker/controller"
 	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/mirrorgroup"
 )
 
 // maxInventoryBytes limits the JSON that is stored in the metadata.
@@ -41,6 +42,9 @@ func inventoryOf(def *metadata.Mirror) (inv inventory) {
 // recordInventory updates the stored groups and the inventory from a snapshot. It reads the configs of groups only when they are due, or
 // for a new share group.
 func (c *coordinator) recordInventory(def *metadata.Mirror, meta *sourceMetadata, snap *snapshot) error {
+	c.recording.Lock()
+	defer c.recording.Unlock()
+
 	image, inv := c.m.image.Load(), inventoryOf(def)
 	groups := recordedGroups(image, c.name)
 	groups.update(image, snap, nil)
@@ -60,7 +64,7 @@ func (c *coordinator) recordInventory(def *metadata.Mirror, meta *sourceMetadata
 
 	for name := range groups {
 		if !c.client.copiesGroup(def, name) {
-			groups[name] = groupState{} // which removes it
+			groups[name] = mirrorgroup.State{} // which removes it
 		}
 	}
 
@@ -93,7 +97,7 @@ func (inv inventory) groups() groupStates {
 	groups := groupStates{}
 	for _, c := range configs {
 		if groups[c.Group].Configs == nil {
-			groups[c.Group] = groupState{Configs: map[string]string{}}
+			groups[c.Group] = mirrorgroup.State{Configs: map[string]string{}}
 		}
 		groups[c.Group].Configs[c.Key] = c.Value
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/mirrorgroup"
 )
 
 // RewindAdvice lets the remedies follow a message that only an unavailable coordinator causes.
@@ -19,7 +20,7 @@ func TestStoredDocumentsKeepTheirFormat(t *testing.T) {
 		`{"Unmatched":[{"topic":"t","group":"u","reason":"r"}],"Recorded":true}`: inventory{
 			Unmatched: []issue{{Topic: "t", Group: "u", Reason: "r"}}, Recorded: true,
 		},
-		`{"configs":{"k":"v"},"share":true,"starts":{"id":[1,2]}}`: groupState{
+		`{"configs":{"k":"v"},"share":true,"starts":{"id":[1,2]}}`: mirrorgroup.State{
 			Configs: map[string]string{"k": "v"}, Share: true, Starts: map[string][]int64{"id": {1, 2}},
 		},
 	} {
