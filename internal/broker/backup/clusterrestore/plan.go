@@ -245,11 +245,11 @@ func (p *planner) addTopic(topic *metadata.Topic) error {
 		}
 	}
 
+	p.stopMirrorTopic(topic) // first, so that the topic's own configs replace the source's
 	lowered := p.addResource(metadata.Resource{Type: metadata.TopicResource, Name: topic.Name}, configs)
 	if len(lowered) > 0 {
 		p.lowerMinISR = append(p.lowerMinISR, topic.Name)
 	}
-	p.stopMirrorTopic(topic)
 	if config.IsTrue(p.backup.Image.Config(metadata.TopicResource, topic.Name)["table.enable"]) {
 		p.withhold(metadata.WithheldTables, topic.Name, topic.ID.String())
 	}

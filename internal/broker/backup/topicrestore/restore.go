@@ -335,6 +335,10 @@ func (j *job) configs() map[string]string {
 	delete(configs, "leader.replication.throttled.replicas")
 	delete(configs, "follower.replication.throttled.replicas")
 
+	if j.backup.Image.MirrorState(j.original.Name).Copy() {
+		j.warn("The topic was a mirror's copy, so it lacks the source's deletion protection and the positions of its share groups. " +
+			"To skip no jobs, run brolga group alter GROUP --set share.auto.offset.reset=earliest before each starts.")
+	}
 	if config.DropTableConfigs(configs) {
 		j.warn("The table.* configs were not restored, so the topic is not copied to a table. To copy it, run brolga table create.")
 	}
