@@ -2,6 +2,7 @@ package config
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -95,7 +96,12 @@ func IsListenerStoreKey(name string) bool {
 }
 
 // securityPrefixes begin the keys for authentication and authorization that IsSecurityKey omits, and misspellings of those that it has.
-var securityPrefixes = []string{"allow.everyone.", "authorizer.", "delegation.token.", "principal.", "security.", "super."}
+var securityPrefixes = []string{
+	"allow.everyone.", "authorizer.", "confluent.authorizer.", "delegation.token.", "principal.", "security.", "super.",
+}
+
+// serviceSecurityKey matches the keys that are meant to protect a broker's services, which read only the configuration file.
+var serviceSecurityKey = regexp.MustCompile(`^(console|http\.proxy|schema\.registry)\.(.*\.)?(ssl|sasl|auth|login|users?\.file)`)
 
 // isFileOnlySecurityKey reports whether name is meant for TLS, authentication or authorization, and has no effect as a dynamic config.
 func isFileOnlySecurityKey(name string) bool {
@@ -103,7 +109,9 @@ func isFileOnlySecurityKey(name string) bool {
 	if listener != "" && (strings.Contains(base, ".ssl.") || strings.Contains(base, ".sasl.")) {
 		return true // the key follows a mechanism to which it does not apply, or a listener's name that has dots
 	}
-	return (IsSecurityKey(base) || matchesAny(securityPrefixes, base)) && !IsListenerStoreKey(name)
+
+	base = strings.ReplaceAll(base, "_", ".")
+	return (IsSecurityKey(base) || matchesAny(securityPrefixes, base) || serviceSecurityKey.MatchString(base)) && !IsListenerStoreKey(name)
 }
 
 // checkFileOnlySecurity rejects all security keys other than those of a listener's key store and trust store. If they were stored, they

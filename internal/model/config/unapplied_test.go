@@ -118,6 +118,9 @@ func TestDynamicSecurityKeysThatWouldNotBeAppliedAreRejected(t *testing.T) {
 		"listener.name.a.ssl.truststore.location=/a":            true,
 		"listener.name.ssl.ssl.keystore.location=/a":            true,
 		"listener.name.ssl.max.connections=5":                   true,
+		"schema.registry.ssl.client.auth=required":              false,
+		"console.user.file=/users":                              false,
+		"ssl_client_auth=required":                              false,
 		"num.io.threads=9":                                      true,
 		"plugin.option=1":                                       true,
 	} {
