@@ -82,7 +82,11 @@ func (b *Broker) checkUnknown(s *Service) error {
 
 	for _, name := range b.Config.Unknown() {
 		value := b.Config.UnknownValue(name)
-		dotted := strings.ReplaceAll(strings.ToLower(name), "_", ".")
+		dotted := strings.NewReplacer("_", ".", "-", ".").Replace(strings.ToLower(name))
+		if meant := s.protectionNear(strings.TrimPrefix(dotted, "kafka.")); meant != "" && !IsOff(value) {
+			return fmt.Errorf("Unsupported security setting %s: did you mean %s?", name, meant)
+		}
+
 		key, hasPrefix := strings.CutPrefix(dotted, strings.TrimSuffix(s.ListenerKey, "listener"))
 		if !hasPrefix {
 			continue
@@ -96,6 +100,20 @@ func (b *Broker) checkUnknown(s *Service) error {
 		b.Log.Warn("The " + s.Name + " ignores the unknown setting " + name + "; check its spelling")
 	}
 	return nil
+}
+
+// protectionNear returns the broker's key for a protection of the service that an unknown key resembles, or "". It finds the typing errors
+// that hide the prefix or the word that marks a protection.
+func (s *Service) protectionNear(key string) string {
+	const maxEdits = 2
+	for _, def := range s.AllDefs() {
+		for _, name := range namesOf(def) {
+			if known, _ := config.Broker(name); known.Own && matches(protections, name) && config.EditDistance(key, name) <= maxEdits {
+				return name
+			}
+		}
+	}
+	return ""
 }
 
 // rejectCredentials fails if the properties would give the service an identity, which it would lend to every caller.

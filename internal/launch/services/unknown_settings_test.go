@@ -193,3 +193,12 @@ func TestUnknownProtectionsOfAServiceThatIsOff(t *testing.T) {
 		t.Error("the registry and the proxy would run without the console's users")
 	}
 }
+
+func TestBrokerRefusesWhatResemblesAProtection(t *testing.T) {
+	t.Parallel()
+	for _, key := range []string{"console.usres.file", "consol.users.file", "console-users-file", "KAFKA_CONSOLE_USERS_FILE"} {
+		if output, refused := checkInBroker(t, Console(), key+"=/users"); !refused || !strings.Contains(output, "mean console.users.file") {
+			t.Errorf("%s: got %q, want a refusal that names the right key", key, output)
+		}
+	}
+}
