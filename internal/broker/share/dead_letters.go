@@ -87,8 +87,12 @@ func (p *partition) runDeadLetters() {
 		p.letters.failure = err
 		if err == nil {
 			backoff.Reset()
-		} else {
-			p.withoutLock(func() { p.leader.opts.Runtime.SleepUnless(p.ended, backoff.Next()) })
+			continue
+		}
+
+		p.withoutLock(func() { p.leader.opts.Runtime.SleepUnless(p.ended, backoff.Next()) })
+		if p.sessions == 0 {
+			p.withoutLock(func() { p.verify() }) // the group may have been deleted or reset, and then needs no letters
 		}
 	}
 

@@ -159,6 +159,21 @@ func TestRecordWaitsUntilItsDeadLetterTopicIsRepaired(t *testing.T) {
 	}
 }
 
+func TestResetGroupGetsNoLettersThatWereWaiting(t *testing.T) {
+	withLeader(t, func(w *leaderEnv) {
+		a := w.holding(1)
+		w.dead.failWith(Refusal("Create it."))
+		w.expect(a.ack(ackRange{0, 0, reject}), "")
+		_ = a.close()
+		synctest.Wait()
+
+		w.states.create(2, 0)
+		w.dead.failWith(nil)
+		time.Sleep(maxDeadLetterBackoff)
+		w.expect(w.letters(), "")
+	})
+}
+
 func TestFormerLeaderStopsWaitingForDeadLetterTopic(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
 		a := w.holding(1)
