@@ -65,6 +65,10 @@ var dynamicDifferences = []struct{ key, value, response string }{
 	{"num.recovery.threads.per.data.dir", "", "INVALID_REQUEST num.recovery.threads.per.data.dir cannot be updated dynamically: *"},
 	{"listeners", "", "INVALID_REQUEST listeners cannot be updated dynamically: *"},
 	{"listener.security.protocol.map", "", "INVALID_REQUEST listener.security.protocol.map cannot be updated dynamically: *"},
+	// Kafka stores security keys that it does not apply.
+	{"", "", `INVALID_REQUEST Cannot update these configs dynamically: \[s[as][sl]*\]. Change them in the broker's configuration file *`},
+	{"principal.builder.class", "", "INVALID_REQUEST Cannot update these configs dynamically: *. Change them in the broker's configuration *"},
+	{"listener.name.plaintext.ssl.keystore.location", "", "INVALID_REQUEST Cannot update *: this node has no such listener with TLS."},
 }
 
 // agrees reports whether a response matches Kafka's or an intended difference.

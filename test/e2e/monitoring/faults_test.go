@@ -395,8 +395,8 @@ func TestAlertsForQueues(t *testing.T) {
 			_ = member.FlushAcks(t.Context()) // fails when the test ends
 		})
 	}
-	s.firesWithin(3*time.Minute, "BrolgaQueueRetentionShort", "BrolgaQueueRecordsDropped", "BrolgaQueueWindowFull",
-		"BrolgaQueueDeadLetters", "BrolgaQueueDeadLettersWaiting")
+	s.firesWithin(3*time.Minute, "BrolgaQueueRetentionShort", "BrolgaQueueRecordsDropped", "BrolgaQueueWindowFull")
+	s.firesWithin(3*time.Minute, "BrolgaQueueDeadLetters", "BrolgaQueueDeadLettersWaiting")
 }
 
 func TestAlertForUnreadableKeys(t *testing.T) {
