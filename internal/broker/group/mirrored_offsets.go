@@ -35,8 +35,6 @@ type MirroredOffset struct {
 	Metadata  []byte    `json:"metadata,omitempty"`
 	// End is the end of the copied records, where a share group without a start offset may begin.
 	End int64 `json:"end,omitempty"`
-	// Synced exempts a share partition from Rewind, because its position continues from an earlier request and so has skipped nothing.
-	Synced bool `json:"synced,omitempty"`
 }
 
 type mirroredResult struct {
@@ -94,8 +92,6 @@ func (c *Coordinator) storeMirroredStarts(req *MirroredOffsets) (skipped string,
 		case !req.Rewind:
 			skipped = "the share group has start offsets in this cluster, which take precedence over the source's; only if it has since " +
 				"gone back to the source, run kafka-share-groups --delete-offsets --group GROUP --topic TOPIC in this cluster"
-			continue
-		case copied.Synced:
 			continue
 		default:
 			skipped = "the share group also has a position in this cluster; in each partition the lower one wins, so jobs may repeat"

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -60,8 +59,6 @@ type coordinator struct {
 	// nil before the first. It is replaced, never modified.
 	findings Findings
 	counts   group.OffsetCounts
-	// recording keeps run and sync-group from undoing each other's changes of the recorded groups.
-	recording sync.Mutex
 
 	// The remaining fields belong to run.
 	client *client
@@ -237,11 +234,9 @@ func (c *coordinator) storePending() {
 		return
 	}
 
-	c.recording.Lock()
-	groups := recordedGroups(c.m.image.Load(), c.name)
+	groups := recordedGroups(reports.image, c.name)
 	groups.update(reports.image, snap, reached)
 	c.recordGroups(groups) // after a failure, the earlier start offsets remain, which only repeats more jobs
-	c.recording.Unlock()
 
 	counts := snap.countOffsets(reached)
 	c.m.locked(func() { c.counts = counts })

@@ -71,7 +71,6 @@ func (s groupStates) update(image *metadata.Image, snap *snapshot, reached map[s
 }
 
 // recordGroups stores the states that have changed, and removes those that a handover does not need. It reports whether all are stored.
-// The caller must have held c.recording since it read them.
 func (c *coordinator) recordGroups(groups groupStates) (complete bool) {
 	stored := c.m.image.Load().Config(metadata.MirrorResource, c.name)
 	var changes []controller.MirrorGroup

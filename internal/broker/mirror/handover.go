@@ -56,7 +56,7 @@ func (h *handover) run(req *adminapi.MirrorChange, groups groupStates) {
 		for _, id := range sortedKeys(g.Starts) {
 			if g.Share && copies[id] != nil {
 				starts = append(starts, group.MirroredOffsets{
-					Group: name, Offsets: markSynced(g, reports.startsOf(g, copies[id])), Share: true, Rewind: true, DryRun: h.dryRun,
+					Group: name, Offsets: reports.startsOf(g, copies[id]), Share: true, Rewind: true, DryRun: h.dryRun,
 				})
 			}
 		}
@@ -67,7 +67,7 @@ func (h *handover) run(req *adminapi.MirrorChange, groups groupStates) {
 	h.storeStarts(starts)
 }
 
-// configsOf returns a group's configs, without a dead-letter topic that this cluster must not or cannot use. It warns of that, and of the
+// configsOf returns a group's configs, without a dead-letter topic that the connection file does not permit. It warns of that, and of the
 // configs that only this cluster sets.
 func (h *handover) configsOf(name string, g mirrorgroup.State) (configs []controller.MirrorConfig) {
 	image := h.m.image.Load()
@@ -85,8 +85,8 @@ func (h *handover) configsOf(name string, g mirrorgroup.State) (configs []contro
 		unreadable := file.load() // after an error, it permits nothing
 		if !file.topics.matches(topic) {
 			warn(g.OmitDeadLetterTopic(cmp.Or(textOf(unreadable), "the connection file does not permit that topic")))
-		} else if image.TopicByName(topic) == nil { // failed records would wait for it, and block their keys
-			warn(g.OmitDeadLetterTopic("this cluster has no such topic"))
+		} else if _, own := local[config.DeadLetterTopicKey]; !own && image.TopicByName(topic) == nil {
+			warn(h.createDeadLetterTopic(topic))
 		}
 	}
 
@@ -96,10 +96,20 @@ func (h *handover) configsOf(name string, g mirrorgroup.State) (configs []contro
 	return configs
 }
 
+// createDeadLetterTopic creates a topic without which failed records would wait and block their keys. It returns a warning.
+func (h *handover) createDeadLetterTopic(topic string) string {
+	if !h.dryRun {
+		if err := h.m.o.CreateDeadLetterTopic(topic); err != nil {
+			return fmt.Sprintf("its dead-letter topic %.300s is missing, so failed records will wait: %s", topic, textOf(err))
+		}
+	}
+	return fmt.Sprintf("its dead-letter topic %.300s was not copied, so it gets an empty one", topic)
+}
+
 // startsOf returns a share group's start offset for every partition of a topic, within the records that the leaders have.
 func (r *leaderReports) startsOf(g mirrorgroup.State, t *metadata.Topic) (offsets []group.MirroredOffset) {
 	for number := range t.Partitions() {
-		o := group.MirroredOffset{Topic: t.Name, TopicID: t.ID, Partition: number, Offset: g.Start(t.ID.String(), number)}
+		o := group.MirroredOffset{Topic: t.Name, Partition: number, Offset: g.Start(t.ID.String(), number)}
 		if local := r.partitions[metadata.PartitionID{TopicID: t.ID, Partition: number}]; local != nil {
 			o.Offset, o.End = min(max(o.Offset, local.Start), local.HighWatermark), local.HighWatermark
 		}

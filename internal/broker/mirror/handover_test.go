@@ -117,26 +117,6 @@ func TestLowerStartOffsetWins(t *testing.T) {
 	})
 }
 
-func TestPositionFromSyncGroupStaysUnlessTheSourceGoesBack(t *testing.T) {
-	forBothStops(t, func(s *scene, plan, stop string) {
-		for _, group := range []string{"moved", "working", "rewound"} {
-			s.source.setStart(group, "t", 1)
-			s.do(s.dest, "brolga mirror sync-group m "+group)
-		}
-		s.dest.setStart("moved", "t", 2)
-		s.dest.setStart("rewound", "t", 2)
-		s.source.setStart("rewound", "t", 0)
-		s.dest.expectJobs("working", "b")
-		s.awaitRecorded()
-		s.see(s.dest, plan, "group rewound: [^\n]*the lower one wins")
-		s.seeNo(plan, "group (moved|working):")
-
-		s.do(s.dest, stop)
-		s.dest.expectStart("moved", "t", 2)
-		s.dest.expectStart("rewound", "t", 0)
-	})
-}
-
 func TestPartitionsWithoutAStartOffsetSkipNoJobs(t *testing.T) {
 	forBothStops(t, func(s *scene, _, stop string) {
 		s.proxy.set(func(_, resp wire.Message) {
@@ -254,16 +234,16 @@ func TestSourceChoosesOnlyADeadLetterTopicThatTheFilePermits(t *testing.T) {
 	})
 }
 
-func TestGroupKeepsItsFailedRecordsIfItsDeadLetterTopicIsMissing(t *testing.T) {
+func TestMissingDeadLetterTopicIsCreated(t *testing.T) {
 	forBothStops(t, func(s *scene, plan, stop string) {
-		s.do(s.source, "kafka-configs --alter --group workers --add-config "+
-			"errors.deadletterqueue.topic.name=dlq.missing,share.failed.records=drop,share.delivery.order=key")
+		s.do(s.source, "kafka-configs --alter --group workers --add-config errors.deadletterqueue.topic.name=dlq.missing")
 		s.awaitRecorded()
-		s.see(s.dest, plan, "group workers: the source's errors.deadletterqueue.topic.name=dlq.missing is not applied: "+
-			"this cluster has no such topic; neither is share.failed.records=drop")
+		s.see(s.dest, plan, "group workers: its dead-letter topic dlq.missing was not copied, so it gets an empty one")
+		s.seeNo("kafka-topics --list", "dlq")
 
 		s.do(s.dest, stop)
-		s.dest.expectGroupConfigs("share.delivery.order=key", "workers")
+		s.dest.expectGroupConfigs("errors.deadletterqueue.topic.name=dlq.missing", "workers")
+		s.see(s.dest, "kafka-configs --describe --topic dlq.missing", "errors.deadletterqueue.group.enable=true")
 	})
 }
 

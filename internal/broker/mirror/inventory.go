@@ -42,9 +42,6 @@ func inventoryOf(def *metadata.Mirror) (inv inventory) {
 // recordInventory updates the stored groups and the inventory from a snapshot. It reads the configs of groups only when they are due, or
 // for a new share group.
 func (c *coordinator) recordInventory(def *metadata.Mirror, meta *sourceMetadata, snap *snapshot) error {
-	c.recording.Lock()
-	defer c.recording.Unlock()
-
 	image, inv := c.m.image.Load(), inventoryOf(def)
 	groups := recordedGroups(image, c.name)
 	groups.update(image, snap, nil)

@@ -75,6 +75,8 @@ type Options struct {
 	TopicDefaults func(*metadata.Image) map[string]string
 	// CreateCoordinatorTopic creates __consumer_offsets or __share_group_state.
 	CreateCoordinatorTopic func(name string) error
+	// CreateDeadLetterTopic creates a topic with the configs that the broker gives to automatic dead-letter topics.
+	CreateDeadLetterTopic func(name string) error
 	// Send calls Serve on another broker of this cluster.
 	Send    func(broker int32, q PeerRequest) (PeerResponse, error)
 	Sched   sched.Scheduler

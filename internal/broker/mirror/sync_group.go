@@ -2,12 +2,10 @@ package mirror
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/brolga-io/brolga/internal/broker/group"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/metadata"
-	"github.com/brolga-io/brolga/internal/model/mirrorgroup"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -17,8 +15,7 @@ type groupSync struct {
 	request adminapi.SyncMirrorGroup
 	// pending is the first snapshot with the group's current offsets. It is kept, because the topics may still be growing.
 	pending *snapshot
-	reached map[string]*metadata.Topic // its topics
-	offsets []group.MirroredOffset     // what was last sent to the group's coordinator
+	offsets []group.MirroredOffset // what was last sent to the group's coordinator
 	// keptLocal is set if the last attempt's only obstacle was the group's state in this cluster.
 	keptLocal bool
 	rewind    bool // see group.MirroredOffsets
@@ -46,10 +43,6 @@ func (m *Manager) SyncGroup(ctx context.Context, req adminapi.SyncMirrorGroup) (
 			return commandResult{}, err
 		}
 
-		if !req.DryRun {
-			sync.record()
-		}
-
 		// The group starts here before its topics are promoted, so it needs its configs now.
 		h := &handover{m: m, def: def, dryRun: req.DryRun}
 		groups := groupStates{req.Group: recordedGroups(m.image.Load(), req.Name)[req.Group]}
@@ -66,36 +59,6 @@ func (m *Manager) SyncGroup(ctx context.Context, req adminapi.SyncMirrorGroup) (
 		return result, nil
 	})
 }
-
-// record notes the start offsets that a share group has got. After a failure, a handover rewinds the group, and says so.
-func (s *groupSync) record() {
-	s.recording.Lock()
-	defer s.recording.Unlock()
-
-	// The recorded start offsets must not be older, or a failover would find that the source's group has gone back.
-	image, name := s.m.image.Load(), s.request.Group
-	groups := recordedGroups(image, s.name)
-	groups.update(image, s.pending, s.reached)
-
-	if g := groups[name]; g.Share {
-		g.Synced = map[string]int64{}
-		for _, o := range s.offsets {
-			g.Synced[syncedKey(o)] = o.Offset
-		}
-		s.recordGroups(groupStates{name: g})
-	}
-}
-
-// markSynced sets Synced where sync-group has stored a start offset, unless the source's is now lower. It returns offsets.
-func markSynced(g mirrorgroup.State, offsets []group.MirroredOffset) []group.MirroredOffset {
-	for i, o := range offsets {
-		start, synced := g.Synced[syncedKey(o)]
-		offsets[i].Synced = synced && o.Offset >= start
-	}
-	return offsets
-}
-
-func syncedKey(o group.MirroredOffset) string { return fmt.Sprint(o.TopicID, o.Partition) }
 
 func (s *groupSync) obstacle(reason string) []issue {
 	return []issue{{Group: s.request.Group, Reason: reason}}
@@ -161,8 +124,7 @@ func (s *groupSync) attempt() (obstacles []issue, permanent bool) {
 		return s.obstacle("the group's topics are changing"), false
 	}
 
-	s.reached = reached
-	s.offsets = markSynced(recordedGroups(image, s.name)[source.name], s.pending.offsetsOf(source, reached))
+	s.offsets = s.pending.offsetsOf(source, reached)
 	req := group.MirroredOffsets{
 		Group: source.name, Stamp: snap.stamp, Final: true, DryRun: s.request.DryRun, Share: source.isShareGroup(), Rewind: s.rewind,
 	}

@@ -22,7 +22,7 @@ func (d deadLetters) Write(name, source string, sourcePartition int32, batch []b
 	image := d.n.publisher.Image()
 	topic := image.TopicByName(name)
 	if topic == nil {
-		return d.create(image, name, source)
+		return cmp.Or(d.create(image, name, source), error(wire.LeaderNotAvailable)) // a new topic will have a leader shortly
 	}
 
 	partition := sourcePartition % int32(topic.PartitionCount()) // as in Kafka, this preserves the order within a source partition
@@ -66,7 +66,7 @@ func (d deadLetters) produce(topic *metadata.Topic, partition int32, batch []byt
 	return resp.Responses[0].PartitionResponses[0].ErrorCode
 }
 
-// create creates a missing dead-letter topic. It never returns nil, because the letters are still to be written.
+// create creates a missing dead-letter topic for the records of source, which may be unknown.
 func (d deadLetters) create(image *metadata.Image, name, source string) error {
 	// A letter takes the place of its record, so it needs as many copies.
 	copies := image.DefaultReplicationFactor(image.Files())
@@ -87,12 +87,15 @@ func (d deadLetters) create(image *metadata.Image, name, source string) error {
 		return fmt.Errorf("asking the controller to create it: %w", err)
 	}
 	for _, t := range resp.Topics {
-		if t.ErrorCode != wire.None && t.ErrorCode != wire.TopicAlreadyExists && !t.ErrorCode.Retriable() {
+		switch {
+		case t.ErrorCode.Retriable():
+			return t.ErrorCode
+		case t.ErrorCode != wire.None && t.ErrorCode != wire.TopicAlreadyExists:
 			reason := cmp.Or(t.ErrorMessage, new(t.ErrorCode.Error()))
 			return share.Refusal("The broker cannot create it (" + *reason + ")." + setUpDeadLetters)
 		}
 	}
-	return wire.LeaderNotAvailable // the new topic will have a leader shortly
+	return nil
 }
 
 // remindLeaders implements share.Options.Remind. It gives up at the first failure, because reminders are repeated in another order.

@@ -68,6 +68,7 @@ func (n *Node) buildMirrors() {
 		TopicDefaults: func(image *metadata.Image) map[string]string {
 			return config.MirroredDefaults(n.effectiveIn(image).Lookup)
 		},
+		CreateDeadLetterTopic: func(name string) error { return deadLetters{n}.create(n.publisher.Image(), name, "") },
 		CreateCoordinatorTopic: func(name string) error { // as a side effect of the first lookup
 			req := &wire.FindCoordinatorRequest{CoordinatorKeys: []string{"mirror"}}
 			if name == metadata.ShareStateTopic {

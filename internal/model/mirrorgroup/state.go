@@ -15,8 +15,6 @@ type State struct {
 	Share   bool              `json:"share,omitempty"`
 	// Starts has an entry for the local ID of each topic that the group reads. For a share group, it has the start offsets by partition.
 	Starts map[string][]int64 `json:"starts,omitempty"`
-	// Synced has the start offsets that sync-group has stored in this cluster, by local topic ID and partition, as in "ID 0".
-	Synced map[string]int64 `json:"synced,omitempty"`
 }
 
 // Recorded returns a copy of the states that are stored for a mirror, by group. Their Configs are not nil.
