@@ -222,7 +222,8 @@ func TestDeletedUserGetsNoTokenFromARequestInFlight(t *testing.T) {
 	f := newFixture(t, tokenSecret)
 	f.alterScram(nil, upsertion("alice", 1, 4096))
 	create := func(storedUser bool) wire.ErrorCode {
-		resp, err := f.c.CreateDelegationToken(Caller{Principal: auth.User("alice"), StoredUser: storedUser}, &wire.CreateDelegationTokenRequest{})
+		caller := Caller{Principal: auth.User("alice"), StoredUser: storedUser}
+		resp, err := f.c.CreateDelegationToken(caller, &wire.CreateDelegationTokenRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -132,8 +132,8 @@ func (c *check) checkSingleReplicas() {
 	})
 }
 
-// checkBelowDefaultFactor reports the topics that have fewer replicas than a new one would get, as happens when brokers join later. Internal
-// topics have their own settings, and checkSingleReplicas reports the more urgent cases.
+// checkBelowDefaultFactor reports the topics that have fewer replicas than a new one would get, as happens when brokers join later.
+// Internal topics have their own settings, and checkSingleReplicas reports the more urgent cases.
 func (c *check) checkBelowDefaultFactor() {
 	factor := 0
 	for _, node := range c.Nodes {

@@ -198,7 +198,8 @@ func (e *evaluation) checkQuorum(quorum Quorum, brokers map[BrokerState][]int32,
 			Cause: fmt.Sprintf("%s not replicating the metadata log. The quorum needs %d of its %d voters.",
 				capitalize(nodesAre("controller", lagging)), len(quorum.Voters)/2+1, len(quorum.Voters)),
 			Remedy: fmt.Sprintf("Start %s, or repair the network to controller %d. "+
-				"A controller with a new disk runs without a vote until you run the commands that its log gives.", nodes("controller", lagging), quorum.Leader),
+				"A controller with a new disk runs without a vote until you run the commands that its log gives.",
+				nodes("controller", lagging), quorum.Leader),
 		})
 	}
 }

@@ -11,9 +11,10 @@ import (
 )
 
 const (
-	// StateDirVariable is the environment variable that names the StateDir. NoStateDir is its value for remembering nothing.
+	// StateDirVariable is the environment variable that names the StateDir.
 	StateDirVariable = "BROLGA_STATE_DIR"
-	NoStateDir       = "none"
+	// NoStateDir is its value for remembering nothing.
+	NoStateDir = "none"
 )
 
 // StateDir is a directory outside log.dirs that remembers which data directories have been formatted, because an unmounted volume

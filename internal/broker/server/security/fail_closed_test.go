@@ -140,7 +140,8 @@ func TestDynamicConfigsCannotEscalateOrCrash(t *testing.T) {
 
 	// Nothing would use a valid store of a listener that has no TLS or does not exist.
 	for _, listener := range []string{"plaintext", "sasl_ssl", "console", "SSL"} {
-		change := []kadm.AlterConfig{{Name: "listener.name." + listener + ".ssl.truststore.location", Value: new(filepath.Join(dir, "trust.pem"))}}
+		key := "listener.name." + listener + ".ssl.truststore.location"
+		change := []kadm.AlterConfig{{Name: key, Value: new(filepath.Join(dir, "trust.pem"))}}
 		if got := must(admin.AlterBrokerConfigs(t.Context(), change, 1))(t)[0].Err; !errors.Is(got, kerr.InvalidRequest) {
 			t.Errorf("the trust store of listener %s: got %v, want INVALID_REQUEST", listener, got)
 		}
