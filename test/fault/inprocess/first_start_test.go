@@ -207,9 +207,6 @@ func TestSingleContainerStartsAlone(t *testing.T) {
 	for _, overrides := range [][]string{
 		nil,
 		append(listing("unknown:9093"), "advertised.listeners=PLAINTEXT://10.0.0.1:9092,CONTROLLER://unknown:9093"),
-		append(listing("unknown:9093"), "advertised.listeners=PLAINTEXT://10.0.0.1:9092,OTHER://unknown:9094",
-			"listeners=PLAINTEXT://10.0.0.1:9092,OTHER://10.0.0.1:9094,CONTROLLER://10.0.0.1:9093",
-			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,OTHER:PLAINTEXT,CONTROLLER:PLAINTEXT"),
 	} {
 		runContainers(t, 1, 1, func(c *Cluster) {
 			m := c.Members[0]

@@ -96,12 +96,13 @@ func (o Options) agreeOnVoters(ctx context.Context, id Identity, dir MetadataDir
 func (o Options) emptyControllers(results []controller, own quorum.PeerState) (listed []quorum.Member, waitsFor string) {
 	for i, address := range o.Config.BootstrapControllers() {
 		c := results[i]
+		isOwnListener := func(l config.Listener) bool { return l.Host == address.Host && l.Port == address.Port }
 		switch {
-		case c.err != nil && o.isOwnController(address.Host, address.Port):
+		case c.err != nil && slices.ContainsFunc(o.Config.AdvertisedControllerListeners(), isOwnListener):
 			c.PeerState = own // a single node need not be able to connect to itself
 		case c.err != nil:
 			return nil, fmt.Sprintf("the controller at %s is not responding, and the first start of a cluster requires all of those in "+
-				"controller.quorum.bootstrap.servers. If that address means this node, add it to advertised.listeners", c.address)
+				"controller.quorum.bootstrap.servers. If that is this node, advertise the address for its controller listener", c.address)
 		case c.BootstrapServers == "" || len(c.Members) != 1:
 			return nil, fmt.Sprintf("the controller at %s is not waiting to form a new quorum, and knows no leader. Start the other voters, "+
 				"or mount this node's disk", c.address)
@@ -128,12 +129,4 @@ func (o Options) emptyControllers(results []controller, own quorum.PeerState) (l
 
 	slices.SortFunc(listed, func(a, b quorum.Member) int { return cmp.Compare(a.NodeID, b.NodeID) })
 	return listed, ""
-}
-
-// isOwnController reports whether an address has the port of this node's controller, and a host that the node advertises for any listener.
-func (o Options) isOwnController(host string, port int) bool {
-	controllers := o.Config.AdvertisedControllerListeners()
-	hasPort := slices.ContainsFunc(controllers, func(l config.Listener) bool { return l.Port == port })
-	all := slices.Concat(controllers, o.Config.AdvertisedListeners())
-	return hasPort && slices.ContainsFunc(all, func(l config.Listener) bool { return l.Host == host })
 }
