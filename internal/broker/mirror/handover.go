@@ -19,6 +19,8 @@ type handover struct {
 	m      *Manager
 	def    *metadata.Mirror
 	dryRun bool
+	// early is set for sync-group, which hands over a group while its topics are still being copied.
+	early bool
 	// warnings describe where this cluster will differ from the source, and failed what another attempt may still apply.
 	warnings, failed []issue
 }
@@ -85,7 +87,7 @@ func (h *handover) configsOf(name string, g mirrorgroup.State) (configs []contro
 		unreadable := file.load() // after an error, it permits nothing
 		if !file.topics.matches(topic) {
 			warn(g.OmitDeadLetterTopic(cmp.Or(textOf(unreadable), "the connection file does not permit that topic")))
-		} else if _, own := local[config.DeadLetterTopicKey]; !own && image.TopicByName(topic) == nil {
+		} else if applies := cmp.Or(local[config.DeadLetterTopicKey], topic) == topic; applies && image.TopicByName(topic) == nil {
 			warn(h.createDeadLetterTopic(topic))
 		}
 	}
@@ -98,6 +100,9 @@ func (h *handover) configsOf(name string, g mirrorgroup.State) (configs []contro
 
 // createDeadLetterTopic creates a topic without which failed records would wait and block their keys. It returns a warning.
 func (h *handover) createDeadLetterTopic(topic string) string {
+	if h.early { // the mirror could no longer copy it
+		return fmt.Sprintf("its dead-letter topic %.300s is not mirrored, so failed records wait until a promotion creates it", topic)
+	}
 	if !h.dryRun {
 		if err := h.m.o.CreateDeadLetterTopic(topic); err != nil {
 			return fmt.Sprintf("its dead-letter topic %.300s is missing, so failed records will wait: %s", topic, textOf(err))

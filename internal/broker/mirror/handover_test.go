@@ -239,7 +239,9 @@ func TestMissingDeadLetterTopicIsCreated(t *testing.T) {
 		s.do(s.source, "kafka-configs --alter --group workers --add-config errors.deadletterqueue.topic.name=dlq.missing")
 		s.awaitRecorded()
 		s.see(s.dest, plan, "group workers: its dead-letter topic dlq.missing was not copied, so it gets an empty one")
-		s.seeNo("kafka-topics --list", "dlq")
+		s.source.setStart("workers", "t", 1)
+		s.do(s.dest, "brolga mirror sync-group m workers")
+		s.seeNo("kafka-topics --list", "dlq") // the mirror may yet copy it
 
 		s.do(s.dest, stop)
 		s.dest.expectGroupConfigs("errors.deadletterqueue.topic.name=dlq.missing", "workers")

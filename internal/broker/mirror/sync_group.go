@@ -44,7 +44,7 @@ func (m *Manager) SyncGroup(ctx context.Context, req adminapi.SyncMirrorGroup) (
 		}
 
 		// The group starts here before its topics are promoted, so it needs its configs now.
-		h := &handover{m: m, def: def, dryRun: req.DryRun}
+		h := &handover{m: m, def: def, dryRun: req.DryRun, early: true}
 		groups := groupStates{req.Group: recordedGroups(m.image.Load(), req.Name)[req.Group]}
 		h.readConfigs(op.source, groups)
 		h.adoptConfigs(h.configsOf(req.Group, groups[req.Group]))
