@@ -15,7 +15,9 @@ import (
 func (p *planner) dropMirrors() {
 	for m := range p.backup.Image.Mirrors() {
 		p.warn("Mirror %s is not restored. Its topics become writable as after a failover, which aborts their open transactions. "+
-			"Its share groups get share.auto.offset.reset=earliest instead of start offsets, so they repeat completed jobs.", m.Name)
+			"Its share groups get share.auto.offset.reset=earliest instead of start offsets, so they repeat completed jobs. "+
+			"One that had a position in the standby keeps it, and can skip jobs until you run brolga group reset-offsets with --to-earliest.",
+			m.Name)
 		p.handOver(m)
 	}
 	if jump := p.backup.Image.ProducerIDJump(); jump.Skipped > 0 {
