@@ -12,8 +12,8 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// DeadLetterWriter writes undeliverable records to a group's dead-letter topic (KIP-1191). An error other than a Refusal is expected to
-// pass by itself.
+// DeadLetterWriter writes undeliverable records to a group's dead-letter topic (KIP-1191). An error other than a Refusal is treated as
+// transient.
 type DeadLetterWriter interface {
 	// Topic returns a group's dead-letter topic, also if the error says why it accepts no letters. It does not block.
 	Topic(group string) (DeadLetterTopic, error)

@@ -56,8 +56,10 @@ func (r *records) checkKeyOrder() error {
 	next := r.start // all incomplete records before it have an entry
 	for _, e := range r.keys.entries {
 		i := r.find(e.offset)
-		justAcquired := e.state == available && e.offset >= r.start && i < len(r.ranges) && r.ranges[i].state == acquired
-		if seen[e.key] && e.hasKey && (!e.blocked || justAcquired) {
+		inFlight := e.offset >= r.start && i < len(r.ranges)
+		justAcquired := inFlight && e.state == available && r.ranges[i].state == acquired
+		hasPredecessor := e.hasKey && seen[e.key]
+		if hasPredecessor && (!e.blocked || justAcquired) {
 			return fmt.Errorf("offset %d overtakes an earlier record with its key", e.offset)
 		}
 		seen[e.key] = seen[e.key] || e.hasKey

@@ -39,7 +39,7 @@ type offsetRange struct {
 	unwritten bool
 	// writing is set while the archiving state is being persisted. The records must not be dead-lettered until then.
 	writing bool
-	// ending is set once the records have failed for good.
+	// ending is set once the records are rejected or out of attempts.
 	ending ending
 	// oversized is set while the dead letter of an archiving record exceeds the size limit of its topic.
 	oversized bool

@@ -9,7 +9,7 @@ const (
 	AutoMetricsListener = "auto"
 )
 
-// resolveMetricsListener replaces AutoMetricsListener with an address. Whoever generates a file cannot choose one, because appended lines
+// resolveMetricsListener replaces AutoMetricsListener with an address. A generated file cannot contain the address, because appended lines
 // and overrides may secure the node later.
 func (s *Static) resolveMetricsListener() {
 	if s.set[metricsListenerKey] != AutoMetricsListener {
