@@ -81,6 +81,21 @@ func inferredCases() []rowCase {
 			`{"t":"1970-01-01T01:00:00\u002B01:00"}`, "[0 NULL NULL]"),
 		rowsOf("", "{t string}", `{"t":"soon"}`, "[soon]", `{"t":"1970-01-01T00:00:01Z"}`, "[1970-01-01T00:00:01Z]"),
 		rowsOf("", "{t json, t timestamp}", `{"t":["19700101T000001"]}`, `[["19700101T000001"]]`, `{"t":"19700101T000001"}`, "[NULL 1000000]"),
+		rowsOf("", "{Price double, Price string}", `{"Price":1}`, "[1]", `{"price":2}`, "[2]", `{"PRICE":"3"}`, "[NULL 3]",
+			`{"price":4,"pric\u0065":5}`, "[NULL NULL] field Price: the object has this name twice"),
+		rowsOf("", "{größe double, GRÖßE double}", `{"größe":1}`, "[1]", `{"GRÖßE":2}`, "[2]", `{"GRÖßE":3,"größe":4}`, "[4 3]",
+			`{"GRÖßE":5}`, "[NULL 5]", `{"Größe":6}`, "[6 NULL]"),
+		rowsOf("", "{e double, E double}", `{"e":1}`, "[1]", `{"E":2,"e":null}`, "[NULL 2]"),
+		rowsOf("", "{n double, s string, o json}", `{"n":NaN,"s":"\\\" NaN"}`, `[NaN \" NaN]`, `{"n": Infinity ,"s":"NaN"}`, "[+Inf NaN]",
+			`{"n":-Infinity,"o":{"NaN":[NaN,-Infinity,"Infinity"]}}`, `[-Inf NULL {"NaN":["NaN","-Infinity","Infinity"]}]`),
+	}
+}
+
+func TestNonFiniteNumbersAreAcceptedOnlyAsValues(t *testing.T) {
+	for _, text := range []string{`{NaN:1}`, `{"a":1NaN}`, `{"a":-NaN}`, `{"a":NaNNaN}`, `{"a":nan}`, `{"a":NaN`, `{"a":"NaN}`, "NaN"} {
+		if _, err := jsonrows.ScanNonFinite([]byte(text)); !errors.Is(err, jsonrows.ErrNotObject) {
+			t.Errorf("%s: got the error %v, want ErrNotObject", text, err)
+		}
 	}
 }
 
@@ -88,7 +103,7 @@ func TestInferredRows(t *testing.T) {
 	for _, c := range inferredCases() {
 		in := jsonrows.NewInference(nil, 4)
 		for pair := range slices.Chunk(c.records, 2) {
-			object, err := jsonrows.Scan([]byte(pair[0]))
+			object, err := jsonrows.ScanNonFinite([]byte(pair[0]))
 			wantError(t, err, "")
 			row := in.Row(object)
 			wantText(t, pair[0], showRow(t, in.Fields, row), pair[1])
@@ -183,6 +198,9 @@ func FuzzInferredRows(f *testing.F) {
 		valid := jsonrows.StartsObject(data) && json.Valid([]byte(strings.TrimPrefix(text, "\uFEFF")))
 		if valid != (err == nil) && !errors.Is(err, schema.ErrLimit) {
 			t.Fatalf("got the error %v", err)
+		}
+		if err != nil {
+			object, _ = jsonrows.ScanNonFinite(data)
 		}
 		object.Envelope()
 		in := jsonrows.NewInference([]column.Field{{Name: "id", Type: column.Type{Kind: column.Decimal, Precision: 38}}}, 4)

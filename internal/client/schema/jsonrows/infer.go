@@ -92,6 +92,20 @@ func (o Object) Envelope() (schema, payload []byte) {
 	return nil, nil
 }
 
+// ambiguousNames returns the lower case of the names that the object has in several spellings.
+func (o Object) ambiguousNames() map[string]bool {
+	ambiguous, spellings := map[string]bool{}, map[string][]byte{}
+	for _, m := range o {
+		name, _ := unquote(m.Name) // Row reports an invalid name
+		lower := strings.ToLower(string(name))
+		if other := spellings[lower]; other != nil && !bytes.Equal(other, name) {
+			ambiguous[lower] = true
+		}
+		spellings[lower] = name
+	}
+	return ambiguous
+}
+
 // maxExactInteger is the magnitude up to which a double holds every integer.
 const maxExactInteger = 1 << 53
 
@@ -105,21 +119,25 @@ var (
 	errNoRoom = errors.New("the table has no room for a column of this value's type")
 )
 
-// Inference converts objects without a schema to rows, with one field for each name and kind of their top-level members. It is not
-// safe for concurrent use.
+// Inference converts objects without a schema to rows, with one field for each name and kind of their top-level members. A name
+// without a field uses those of the first name that differs only in case, unless its object has several spellings of it. An Inference
+// is not safe for concurrent use.
 type Inference struct {
 	// Fields grows as Row meets new names and kinds. Several fields may have the same name.
 	Fields []column.Field
 	// Room is the number of fields that Row may still add.
 	Room int
 
-	names  map[string][]int // indexes of Fields
+	names  map[string][]int  // indexes of Fields
+	first  map[string][]byte // by its lower case, the first of the names
 	values []column.Value
+	// ambiguous has the ambiguousNames of the current object, or is nil until they are needed.
+	ambiguous map[string]bool
 }
 
 // NewInference starts with those of a table's fields that can hold inferred values.
 func NewInference(existing []column.Field, room int) *Inference {
-	in := &Inference{Room: room, names: map[string][]int{}}
+	in := &Inference{Room: room, names: map[string][]int{}, first: map[string][]byte{}}
 	for _, f := range existing {
 		usable := slices.Contains(inferredKinds, f.Type.Kind) && f.Type.Precision == inferredType(f.Type.Kind).Precision && f.Type.Scale == 0
 		if usable && len(f.Name) <= column.MaxNameBytes && in.find(in.names[f.Name], f.Type.Kind) < 0 {
@@ -142,6 +160,9 @@ func (in *Inference) find(fields []int, kind column.Kind) int {
 }
 
 func (in *Inference) addField(name string, kind column.Kind) {
+	if lower := strings.ToLower(name); in.first[lower] == nil {
+		in.first[lower] = []byte(name)
+	}
 	in.names[name] = append(in.names[name], len(in.Fields))
 	in.Fields = append(in.Fields, column.Field{Name: name, Type: inferredType(kind)})
 	in.values = append(in.values, column.Value{})
@@ -151,14 +172,21 @@ func (in *Inference) addField(name string, kind column.Kind) {
 func (in *Inference) Row(object Object) (row column.Row) {
 	clear(in.values)
 	var unfit []error
+	in.ambiguous = nil
 	for _, m := range object {
 		name, err := unquote(m.Name)
+		fields := in.names[string(name)]
+		if fields == nil && m.Value[0] != 'n' { // a null needs no field
+			name = in.sharedName(name, object)
+			fields = in.names[string(name)]
+		}
+
 		if err == nil {
-			err = in.set(name, m.Value)
+			err = in.set(name, fields, m.Value)
 		}
 		if errors.Is(err, errNoRoom) {
 			row.Partial = true
-			if in.names[string(name)] == nil { // no column shows a null in its place
+			if fields == nil { // no column shows a null in its place
 				continue
 			}
 		}
@@ -170,10 +198,25 @@ func (in *Inference) Row(object Object) (row column.Row) {
 	return row
 }
 
-// set stores the JSON text of a member in the field for its name and kind, which it adds if necessary. If the error is
+// sharedName returns the name whose fields a member without any of its own uses, which may be its own.
+func (in *Inference) sharedName(name []byte, object Object) []byte {
+	lower := strings.ToLower(string(name))
+	if in.first[lower] == nil {
+		return name
+	}
+
+	if in.ambiguous == nil {
+		in.ambiguous = object.ambiguousNames()
+	}
+	if in.ambiguous[lower] {
+		return name
+	}
+	return in.first[lower]
+}
+
+// set stores the JSON text of a member in the one of its name's fields that has its kind, which it adds if necessary. If the error is
 // errSurrogateReplaced, the value has been stored nevertheless.
-func (in *Inference) set(name, text []byte) error {
-	fields := in.names[string(name)]
+func (in *Inference) set(name []byte, fields []int, text []byte) error {
 	// The row was cleared, so a value is from an earlier member with the same name.
 	for _, i := range fields {
 		if in.values[i].Valid {
@@ -226,7 +269,8 @@ func infer(text []byte, preferDecimal bool) (column.Kind, column.Value, error) {
 // inferNumber chooses a double unless that would round an integer. With preferDecimal, every integer that fits is a decimal.
 func inferNumber(text string, preferDecimal bool) (column.Kind, column.Value, error) {
 	double, err := parseFloat(text, 64)
-	if err != nil || (math.Abs(double.Float) < maxExactInteger && !preferDecimal) {
+	nonFinite := text[len(text)-1] > '9' // any other number ends with a digit
+	if err != nil || nonFinite || (math.Abs(double.Float) < maxExactInteger && !preferDecimal) {
 		return column.Double, double, err
 	}
 
