@@ -72,7 +72,7 @@ func TestJSONGetsColumnsWithoutTheRegistry(t *testing.T) {
 		want := []sale{
 			{Value: `{"price":9,"note":null,"kafka_error":"mine"}`, Price: 9},
 			{Offset: 1, Value: `{"price":9.5,"a.b":[],"note":"\ud83d"}`, Price: 9.5, Error: "field note: the string is not valid UTF-8"},
-			{Offset: 2, Value: `{"price":NaN}`},
+			{Offset: 2, Value: `{"price":nan}`},
 			{Offset: 3, Value: "{\x01 binary"},
 			{Offset: 4, Value: `{"schema":{"version":2},"payload":"p"}`},
 		}

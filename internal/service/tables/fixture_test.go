@@ -69,10 +69,15 @@ func withBroker(t *testing.T) *fixture {
 
 // withFakeBroker is for a synctest bubble, and for batches that brolga rejects.
 func withFakeBroker(t *testing.T) *fixture {
+	f, _ := withFakeCluster(t)
+	return f
+}
+
+func withFakeCluster(t *testing.T) (*fixture, *kfake.Cluster) {
 	var network kfake.VirtualNetwork
 	cluster := must(kfake.NewCluster(kfake.NumBrokers(1), kfake.Ports(9092), kfake.SeedTopics(2, orders), kfake.ListenFn(network.Listen)))
 	t.Cleanup(cluster.Close)
-	return newFixture(t, kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.Dialer(network.DialContext))
+	return newFixture(t, kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.Dialer(network.DialContext)), cluster
 }
 
 func (f *fixture) connect(options ...kgo.Opt) *kgo.Client {

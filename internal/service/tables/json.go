@@ -25,7 +25,7 @@ func (r *rows) addJSON(record entry) error {
 	object, err := jsonrows.Object(nil), jsonrows.ErrNotObject
 	if !r.rawJSON {
 		r.progress.JSONColumns = r.progress.JSONColumns || isText(record.Value)
-		object, err = jsonrows.Scan(record.Value)
+		object, err = jsonrows.ScanNonFinite(record.Value)
 	}
 
 	if errors.Is(err, jsonrows.ErrNotObject) {
@@ -75,7 +75,7 @@ func (r *rows) startInference(room int) {
 // inferAhead adds the fields of the following records. Each would otherwise end a round, and add a schema that never expires.
 func (r *rows) inferAhead() {
 	for _, record := range r.following {
-		object, _ := jsonrows.Scan(record.Value) // a value that is not a JSON object, or exceeds a limit, adds no fields
+		object, _ := jsonrows.ScanNonFinite(record.Value) // a value that is not a JSON object, or exceeds a limit, adds no fields
 		if schema, _ := object.Envelope(); !jsonrows.StartsObject(schema) && schemaclient.DataOf(record, false).Header == nil {
 			r.inferred.Row(object)
 		}
@@ -129,7 +129,7 @@ func (p *progress) omissions() (all []string) {
 	}
 	if p.JSONColumns && p.RawJSONRows > 0 {
 		all = append(all, "In "+wording.Count(int(p.RawJSONRows), "row")+", the fields are only in kafka_value, because the JSON is "+
-			"invalid, as with NaN, or table.json.columns was false.")
+			"invalid, an earlier build did not accept its NaN, or table.json.columns was false.")
 	}
 	if p.JSONColumns && !p.Tracked {
 		all = append(all, "In the rows of an earlier build, JSON is only in kafka_value, so sums miss them. Their kafka_tombstone is null.")

@@ -67,6 +67,47 @@ func TestTheViewWarnsOfDeletesInAnEarlierBuildsJSON(t *testing.T) {
 	}
 }
 
+func TestOtherSpellingsAndNaNKeepTheSumRight(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := withFakeBroker(t)
+		var rows []sale
+		for _, value := range []string{`{"price":10}`, `{"Price":10}`, `{"PRICE":10,"discount":NaN}`, `{"price":10,"Discount":-Infinity}`} {
+			f.sendValues(value)
+			rows = f.sales(f.writer(nil))
+		}
+
+		f.expectColumns("price double", "discount double")
+		f.expectOmission("[]")
+		for _, got := range rows {
+			if got.Price != 10 {
+				t.Errorf("%s: the price is %v", got.Value, got.Price)
+			}
+		}
+	})
+}
+
+func TestEachSpellingStaysInItsOwnColumn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := withFakeBroker(t)
+		for _, value := range []string{`{"price":1,"Price":2}`, `{"Price":3}`, `{"price":4}`, `{"PRICE":5}`} {
+			f.sendValues(value)
+			f.sales(f.writer(nil))
+		}
+
+		type prices struct {
+			Lower float64 `parquet:"price,optional"`
+			Upper float64 `parquet:"Price_double,optional"`
+		}
+		var sum prices
+		for _, row := range readRows[prices](f, f.table()) {
+			sum = prices{sum.Lower + row.Lower, sum.Upper + row.Upper}
+		}
+		if want := (prices{1 + 4 + 5, 2 + 3}); sum != want {
+			t.Errorf("got the sums %v, want %v", sum, want)
+		}
+	})
+}
+
 func TestAFieldsFirstColumnDecidesWhereLaterRoundsPutTimes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := withFakeBroker(t)

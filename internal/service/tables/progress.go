@@ -30,6 +30,9 @@ type progress struct {
 	// Lost is set, until a reset, if the table replaces one that has vanished. LossUnknown is set until the group has been asked.
 	Lost        bool `json:"lost,omitempty"`
 	LossUnknown bool `json:"lossUnknown,omitempty"`
+	// CaughtUpMs is the time from which delete.retention.ms protects the tombstones that the table still needs: the start of the last
+	// round that is known to have reached all ends or, before that, the end of firstCopyGrace.
+	CaughtUpMs int64 `json:"caughtUpMs,omitempty"`
 
 	AppendedMs    int64               `json:"appendedMs,omitempty"`
 	ErrorRows     int64               `json:"errorRows,omitempty"`

@@ -27,12 +27,16 @@ const (
 // errDisabled ends the round of a table that is no longer this writer's.
 var errDisabled = errors.New("the table was stopped or has another writer")
 
-// round copies the next records of a topic with one commit. The next round uses nothing of it but paused.
+// round copies the next records of a topic with one commit. The next round uses nothing of it but paused and the time at which
+// it has caught up.
 type round struct {
 	w        *Writer
 	source   *source
 	rawJSON  bool          // see Topic
 	busyTime time.Duration // at most maxBusyTime
+	began    time.Time
+	// caughtUpMs is the job's CurrentAsOfMs. It is later than that of the progress if the table has been idle.
+	caughtUpMs int64
 	// paused is the job's.
 	paused map[int32]pausedRecord
 	// table is the latest version that the round knows, or nil.
@@ -50,6 +54,8 @@ type round struct {
 	// obstacle is the first reason why some records could not be read, and pause is one that needs more memory. The other records
 	// are still committed.
 	obstacle, pause error
+	// passedHoles is set if the fetched batches lack any offsets.
+	passedHoles bool
 	// unfinished is set if the round has committed, and has left records that the next one can read at once.
 	unfinished bool
 }
@@ -209,6 +215,7 @@ func (r *round) setAside(partition int32, err error) {
 // addChunk adds rows, and advances the position past exactly the records that have one.
 func (r *round) addChunk(ctx context.Context, partition int32, fetched *chunk) (err error) {
 	next := r.progress.Positions[partition].Offset
+	r.passedHoles = r.passedHoles || fetched.hasHoles(next)
 	began := time.Now()
 	var last *kgo.Record
 
@@ -306,6 +313,10 @@ func (r *round) commit(ctx context.Context) error {
 		return nil
 	}
 
+	// Only now, because it changes the progress, and an idle table must not commit.
+	if err := r.checkTombstones(ctx); err != nil {
+		return err
+	}
 	if err := r.store(ctx); err != nil {
 		return err
 	}

@@ -21,6 +21,8 @@ type history struct {
 	// BeganLate is set if the topic had lost records before the table began.
 	BeganLate bool `json:"beganLate,omitempty"`
 	WasReset  bool `json:"wasReset,omitempty"`
+	// MissedTombstones is set once compaction may have removed a tombstone before it was copied.
+	MissedTombstones bool `json:"missedTombstones,omitempty"`
 	// Expired is set once table.retention.ms has dropped rows.
 	Expired bool `json:"expired,omitempty"`
 }
@@ -68,6 +70,8 @@ func describeColumns(contents *adminapi.TableContents, schema iceberg.Schema, st
 	}
 	warn(forSpark.omitted, "Columns are left out if their names have control characters or, in Spark, a semicolon or a variable.")
 	warn(state.MissedOffsets > 0, "The table has a gap, so keys may be missing or outdated, and deleted keys may remain.")
+	warn(state.MissedTombstones, "Compaction may have removed tombstones before they were copied, so deleted keys may remain. Keep "+
+		"the table less than delete.retention.ms behind. To rebuild it from the records that the topic has now, delete it and create it again.")
 	warn(state.WasReset, "The table was reset, so it may lack changes, and an older row may have a higher offset than a newer one.")
 	warn(state.BeganLate, "The table began after records had expired, so keys that have not changed since are missing.")
 	warn(state.Lost, "The table replaces one that was lost, so keys may be missing.")

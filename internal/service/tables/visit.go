@@ -43,6 +43,7 @@ func (w *Writer) visit(ctx context.Context, j *job, topic Topic) {
 	began := time.Now()
 	// A table that is not yet known to be large has a short round, because many such tables may precede a small one.
 	r := &round{w: w, rawJSON: topic.RawJSON, paused: j.paused, busyTime: min(maxBusyTime/4+j.took, maxBusyTime)}
+	r.began, r.caughtUpMs = began, j.status.CurrentAsOfMs // only this goroutine changes the status
 	err := w.connect()
 	if err == nil {
 		err = w.catchPanic(func() error { return r.run(ctx, topic.Name) })

@@ -79,7 +79,7 @@ func TestFiltersOnJSONMatchAFullScan(t *testing.T) {
 	_, spark := s.startSpark()
 	p := s.createTopic("clicks", enable)
 
-	// Each file has one hour, around 1970 for the sake of negative bounds. Only a record with a schema can have NaN.
+	// Each file has one hour, around 1970 for the sake of negative bounds. A quoted NaN is a double only with a schema.
 	hour := func(n int) time.Time { return time.Unix(int64(n-3)*3600, 0).UTC() }
 	doubles := [][]string{{"1", `"NaN"`}, {"-1", "-0.0"}, {"0", "1"}, {`"-Infinity"`, `"Infinity"`}, {"-1", "-0.0", "1"}, {"2", "3"}, {}}
 	addFile := func(n int) {
@@ -168,9 +168,18 @@ func TestEnginesReadAllJSONText(t *testing.T) {
 	}
 }
 
+func TestASumIncludesOtherSpellingsAndRecordsWithNaN(t *testing.T) {
+	s := newStudent(t)
+	s.createTopic("sales", enable).copyValues(`{"Price":1}`, `{"price":10,"discount":NaN}`, `{"price":100,"limits":{"max":Infinity}}`)
+	const query = "SELECT concat_ws(' ', sum(price), max(discount), max(limits->>'max'), count(kafka_error)) FROM lake.kafka.sales"
+	if got, want := s.run("sql", s.view("sales", "duckdb")+query), "| 111.0 nan Infinity 0 |\n"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func TestCommandsAnnounceATakenName(t *testing.T) {
 	s := newStudent(t)
-	s.createTopic("sales", enable).copyValues(`{"Price":1}`, `{"price":10}`)
+	s.createTopic("sales", enable).copyValues(`{"Price":1,"price":10}`)
 	for _, command := range []string{"describe", "view"} {
 		if got := s.run("sh", "brolga table "+command+" sales"); !strings.Contains(got, `The field "price" is in the column price_double`) {
 			t.Errorf("%s printed %s", command, got)
