@@ -398,7 +398,7 @@ func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
 
 	switch {
 	case part.Converted() && part.Framed != nil:
-		return Decoded{Text: part.Text, Deserializer: part.Format, Schema: part.Schema(), Exact: part.Framed.Editable}
+		return Decoded{Text: part.Text, Deserializer: part.Format, Schema: part.Framed.Identity(), Exact: part.Framed.Editable}
 	case part.Converted():
 		if deserializer.detects() {
 			r.warn("Some binary data looks like the format " + part.Format + ", and is decoded as such. See --raw and the deserializer flags.")

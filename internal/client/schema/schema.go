@@ -58,6 +58,16 @@ type Source struct {
 	// SkipMapEntries says that the sender of a Protobuf schema does not count map entries in its message indexes, even
 	// where the schema lists them among the messages.
 	SkipMapEntries bool
+
+	Registration Registration
+}
+
+// Registration is what a registry knows about a schema besides its text.
+type Registration struct {
+	// GUID is derived from the text, the references, the metadata and the rules. Not every registry has one.
+	GUID string
+	// WriteErr says why no record may be serialized with the schema, or is nil. Whoever writes records must check it.
+	WriteErr error
 }
 
 // Schema is a parsed schema. It is immutable and safe for concurrent use.
@@ -65,6 +75,8 @@ type Source struct {
 // Methods that take a message argument use it to select a Protobuf message by the index path of the wire format. Nil
 // means the first message. The other schema types ignore it.
 type Schema struct {
+	Registration
+
 	typ       Type
 	format    format
 	canonical string
@@ -93,7 +105,7 @@ type Message struct {
 
 // Parse parses and validates a schema.
 func Parse(source Source) (*Schema, error) {
-	s := &Schema{typ: source.Type}
+	s := &Schema{Registration: source.Registration, typ: source.Type}
 	if s.typ == "" {
 		s.typ = Avro
 	}

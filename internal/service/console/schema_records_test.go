@@ -245,3 +245,30 @@ func TestFilteredExportsMarkUndecodableRecords(t *testing.T) {
 		}
 	}
 }
+
+func TestEncryptedRecordsCanBeResentButNotSerialized(t *testing.T) {
+	t.Parallel()
+	w, r := newSchemaEnv(t)
+	rules := &sr.SchemaRuleSet{DomainRules: []sr.SchemaRule{{Name: "hide", Type: "ENCRYPT", Mode: sr.SchemaRuleModeWriteRead}}}
+	r.SeedSchema("secrets", 1, 2, sr.Schema{Schema: `"string"`, SchemaRuleSet: rules})
+	for _, m := range []view.NewMessage{
+		{Value: new(`"secret"`), ValueSchema: &codec.RecordSchema{Subject: "secrets"}},
+		{Key: new(`"secret"`), KeySchema: &codec.RecordSchema{ID: 2, InHeader: true}},
+	} {
+		p := w.rejected("POST", "topics/orders/messages", view.Produce{Messages: []view.NewMessage{m}}, 400, "INVALID_REQUEST")
+		if !strings.Contains(p.Message, "ENCRYPT") {
+			t.Errorf("message %q does not name the rule", p.Message)
+		}
+	}
+
+	stored := framed(2, "\x0ccipher")
+	w.writeOrders(&kgo.Record{Value: stored})
+	kept := view.NewMessage{From: &records.RecordRef{}, Keep: []codec.PayloadPart{codec.PartValue}, ValueSchema: &codec.RecordSchema{ID: 2}}
+	get[records.Produced](w, "POST", "topics/orders/messages", view.Produce{Messages: []view.NewMessage{kept}})
+	get[records.Produced](w, "POST", "topics/orders/messages/resend", view.Resend{Messages: []records.RecordRef{{}}})
+	for i, got := range w.readOrders(3) {
+		if !bytes.Equal(got.Value, stored) {
+			t.Errorf("record %d = %q, want %q", i, got.Value, stored)
+		}
+	}
+}

@@ -122,6 +122,9 @@ func (e *encoder) encode(value jsonValue) ([]byte, error) {
 
 // serialize converts JSON with the schema.
 func (e *encoder) serialize(text []byte) ([]byte, error) {
+	if err := e.schema.WriteErr; err != nil {
+		return nil, fail(codeSerialization, "The data cannot be serialized with schema %d (subject %s): %v.", e.id, e.subject, err)
+	}
 	if err := checkSurrogates(text); err != nil {
 		return nil, err
 	}

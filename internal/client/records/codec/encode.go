@@ -106,6 +106,9 @@ func (e *Encoder) IsFirstMessage() bool {
 	return len(e.message) == 0 || slices.Equal(e.message, []int{0})
 }
 
+// WriteErr returns why Encode refuses all data, or nil.
+func (e *Encoder) WriteErr() error { return e.schema.WriteErr }
+
 // Encode replaces the JSON in the key or the value of a record with its serialized form. Null stays null. An existing schema
 // ID header is removed, because consumers would prefer it to the new ID.
 func (e *Encoder) Encode(record *kgo.Record, key bool) error {
@@ -119,6 +122,9 @@ func (e *Encoder) Encode(record *kgo.Record, key bool) error {
 		return nil
 	}
 
+	if err := e.WriteErr(); err != nil {
+		return failure.Invalid(field, fmt.Sprintf("The %s cannot be serialized. %s", field, Sentence(err.Error())))
+	}
 	if len(*data) > serde.MaxInputBytes {
 		return failure.Invalid(field, fmt.Sprintf("At most %d MiB of JSON can be serialized with a schema.", serde.MaxInputBytes>>20))
 	}

@@ -199,11 +199,13 @@ var ErrAlias = errors.New("one of its references is an alias; remove the alias, 
 // Resolve is like Source, but returns ErrAlias unless aliases are allowed.
 func (c *Client) Resolve(ctx context.Context, d Definition, allowAliases bool) (schema.Source, error) {
 	source := schema.Source{Type: cmp.Or(d.Type, schema.Avro), Text: d.Schema, Lenient: d.ID != 0}
+	source.Registration.GUID = d.GUID
 	ctx = sr.WithParams(ctx, sr.ShowDeleted)
 	seen, size := map[string]bool{}, 0
 
 	var visit func(parent Definition) error
 	visit = func(parent Definition) error {
+		source.Registration.WriteErr = cmp.Or(source.Registration.WriteErr, parent.checkRules())
 		for _, ref := range parent.References {
 			if seen[ref.Name] {
 				continue
