@@ -85,11 +85,20 @@ func recordOf(query url.Values) (record *kgo.Record, err error) {
 // applyTopicSchema serializes a key or a value with the latest version of the topic's subject, if there is one, as brolga produce
 // does. It adds the schema's ID to result.
 func (c *call) applyTopicSchema(data []byte, part string, result object) ([]byte, error) {
-	if data == nil || c.session.registry == nil {
+	if data == nil {
+		return nil, nil
+	}
+
+	ref := schemaRef{topic: c.request.PathValue("topic"), key: part == "key"}
+	if c.session.registry == nil {
+		if checkTopicName(ref.topic) == nil && c.session.hasStoredSubject(ref.topic, ref.key) {
+			return nil, fail(codeSerialization, "The topic has a schema for its %ss. %v To write the record as it is, add raw=true.",
+				part, errNoRegistry)
+		}
 		return data, nil
 	}
 
-	enc, err := c.session.schemaEncoder(schemaRef{topic: c.request.PathValue("topic"), key: part == "key"}, "")
+	enc, err := c.session.schemaEncoder(ref, "")
 	switch {
 	case errors.Is(err, errNoSubject):
 		return data, nil
@@ -99,6 +108,9 @@ func (c *call) applyTopicSchema(data []byte, part string, result object) ([]byte
 		result[part+"_schema_id"] = enc.id
 		enc.plain = true
 		data, err = enc.serialize(data)
+		if enc.schema.WriteErr != nil {
+			return nil, err // raw=true would store in clear text what a rule encrypts
+		}
 	}
 
 	// raw=true applies to the whole record, so it is not suggested if that would also bypass the schema of the other part.

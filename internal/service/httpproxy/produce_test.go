@@ -2,9 +2,11 @@ package httpproxy_test
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"io"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"strconv"
 	"strings"
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"github.com/tidwall/gjson"
+	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/brolga-io/brolga/embedded"
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
@@ -412,4 +415,46 @@ func TestAdviceNeverBypassesAnotherSchema(t *testing.T) {
 	equal(t, strings.Contains(badKey+badValue, "raw"), false)
 	r := f.expect(200, "POST /topics/t/records?key=%22alice%22", "1")
 	equal(t, r.get("key_schema_id")+" "+r.get("value_schema_id"), "1 2")
+}
+
+func TestNoAPISerializesWithASchemaThatEncrypts(t *testing.T) {
+	f := start(t)
+	rules := &sr.SchemaRuleSet{DomainRules: []sr.SchemaRule{{Name: "hide", Type: "ENCRYPT", Mode: sr.SchemaRuleModeWriteRead}}}
+	registry := must(sr.NewClient(sr.URLs(f.cluster.SchemaRegistryURL())))
+	must(registry.CreateSchema(t.Context(), "t-value", sr.Schema{Schema: `"string"`, SchemaRuleSet: rules}))
+
+	for _, r := range []response{
+		f.expect(42207, "POST /topics/t/records", `"secret"`),
+		f.expect(42207, "POST /topics/t/records", `not JSON`),
+		f.expect(42207, "POST /topics/t", `{"value_schema_id":1,"records":[{"value":"secret"}]}`, v2Avro),
+		f.expect(42207, "POST /topics/t", `{"value_schema":"\"string\"","records":[{"value":"secret"}]}`, v2Avro),
+		f.call("POST "+f.v3Path("t"), `{"value":{"data":"secret"}}`, v3),
+	} {
+		contains(t, r.text, "ENCRYPT")
+		equal(t, strings.Contains(r.text, "raw"), false)
+	}
+	equal(t, f.expect(200, "GET /topics/t/partitions/0/offsets", "").get("end_offset"), "0")
+	f.expect(200, "POST /topics/t/records?key=k&tombstone", "")
+}
+
+func TestAProxyWithoutARegistryDoesNotBypassTheTopicsSchema(t *testing.T) {
+	f := start(t, embedded.WithTopic("plain", 1))
+	withoutRegistry := func(o *httpproxy.Options) {
+		o.Anonymous = func(context.Context, netip.Addr) (httpproxy.Caller, error) {
+			return httpproxy.Caller{Client: f.caller().Client}, nil
+		}
+	}
+	f.another(httpproxy.Timing{}, withoutRegistry).expect(200, "POST /topics/t/records", "before")
+	f.expect(200, "POST /topics/t", `{"value_schema":"\"int\"","records":[{"value":1}]}`, v2Avro)
+
+	blind := f.another(httpproxy.Timing{}, withoutRegistry)
+	refusal := blind.expect(42207, "POST /topics/t/records", "2").text
+	contains(t, refusal, "schema.registry.url")
+	contains(t, refusal, "raw=true")
+	blind.expect(200, "POST /topics/t/records?raw", "3")
+	blind.expect(200, "POST /topics/t/records?key=k&tombstone", "")
+	blind.expect(200, "POST /topics/plain/records", "4")
+
+	f.inject(embedded.Fault{API: "Fetch", Error: "TOPIC_AUTHORIZATION_FAILED"})
+	f.another(httpproxy.Timing{}, withoutRegistry).expect(200, "POST /topics/t/records", "5")
 }

@@ -36,6 +36,7 @@ type session struct {
 	cluster  cache[struct{}, clusterInfo]
 	topics   cache[string, *topic]
 	schemas  cache[schemaRef, registered]
+	stored   cache[string, storedSubjects] // by topic; used only without a registry
 	// committed and uncommitted watch the ends of partitions at each isolation level.
 	committed, uncommitted watcher
 	releaseSlot            func()

@@ -42,7 +42,6 @@ type producer struct {
 
 	action.Call
 	writer     *records.Producer
-	decoder    *codec.Decoder // nil unless the registry is used
 	warnedKeys bool
 }
 
@@ -62,7 +61,8 @@ func ProduceCommand(env *process.Env) *cobra.Command {
 			"message is the default. With --proto or --proto-subject, JSON values are serialized as --value-message, without a schema ID.\n\n" +
 			`With --input json, each line is a record such as {"key": "k", "value": "v"}, optionally with headers, a partition and a ` +
 			"timestamp. The output of brolga consume --json and of kcat -J is recognized without that flag. The former is reproduced " +
-			"byte for byte, unless it has to be serialized with the topic's schema.",
+			"byte for byte, unless it has to be serialized with the topic's schema. A schema ID is kept only if it stands for the " +
+			"same schema in this cluster's registry.",
 		Example: "brolga produce orders --key alice --value paid --header source=cli\n\n# Lines of the form key:value\n" +
 			"brolga produce orders --key-separator : < orders.txt\n\n# Serialize JSON with an earlier schema\n" +
 			"brolga produce orders --value-schema orders-value:1 < orders.jsonl\n\n# Delete a key from a compacted topic\n" +
@@ -212,7 +212,7 @@ func (p *producer) run(c action.Call, args []string) (err error) {
 func (p *producer) prepare(record *parsedRecord) error {
 	if p.key != nil {
 		record.Key = p.key
-		record.keyOriginal = nil
+		record.keyOrigin = origin{}
 	}
 	if p.repartition || p.partition != nil {
 		record.Partition = int32(flagtype.ValueOr(p.partition, records.AnyPartition))

@@ -12,7 +12,9 @@ import (
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/client/records/codec"
+	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/service/registry/store"
 )
 
 // serializer turns the keys or the values of the input into the bytes to write.
@@ -22,11 +24,11 @@ type serializer struct {
 	message  string
 	named    *codec.Encoder // if set, the type to write without a schema ID, whatever the topic's schema
 
-	encoder  *codec.Encoder // nil without a schema
-	subject  string         // the topic's
-	resolved string         // the subject that it is an alias of, or itself
-	// decoder is set if encoder has the topic's schema although no flag has selected it.
-	decoder *codec.Decoder
+	encoder *codec.Encoder // nil without a schema
+	decoder *codec.Decoder // checks the schema IDs of copies; nil with --raw
+	subject string         // the topic's
+	// resolved is the subject that it is an alias of, or itself. It is set if encoder has its schema although no flag has selected it.
+	resolved string
 	// lookupErr says why the topic's schema could not be fetched. It is an error only for data that is not null.
 	lookupErr error
 	notify    func(string) // nil once it has been called
@@ -44,6 +46,11 @@ func (p *producer) findSchemas(topic string) (err error) {
 
 	selected := false
 	for _, s := range []*serializer{&p.keys, &p.values} {
+		s.subject = schema.TopicSubject(topic, s.isKey())
+		if !p.raw {
+			s.decoder = codec.NewDecoder(nil, topic)
+			s.decoder.Wait, s.decoder.Locate = p.Timeout, p.locateRegistry
+		}
 		if s.message != "" {
 			s.selected = cmp.Or(s.selected, &codec.RecordSchema{})
 		}
@@ -59,6 +66,9 @@ func (p *producer) findSchemas(topic string) (err error) {
 	}
 
 	registry, err := p.Cluster.Registry()
+	if !selected && subjects != adminapi.SomeSubjects && errors.Is(err, native.ErrNoRegistry) && p.refuseStoredSubjects(topic, err) {
+		return nil
+	}
 	switch {
 	case err == nil:
 	case selected:
@@ -75,12 +85,9 @@ func (p *producer) findSchemas(topic string) (err error) {
 		return fmt.Errorf("%w\nTo write the records without checking them against a schema, add --raw.", err)
 	}
 
-	p.decoder = codec.NewDecoder(registry, topic)
-	p.decoder.Wait = p.Timeout
 	ctx, cancel := p.RequestContext()
 	defer cancel()
 	for _, s := range []*serializer{&p.values, &p.keys} {
-		s.subject = registry.SubjectOf(topic, s.isKey())
 		if s.selected != nil {
 			s.selected.Subject = cmp.Or(s.selected.Subject, s.subject)
 			s.selected.Message = s.message
@@ -94,17 +101,44 @@ func (p *producer) findSchemas(topic string) (err error) {
 	return nil
 }
 
+// locateRegistry implements codec.Decoder.Locate.
+func (p *producer) locateRegistry() *codec.Registry {
+	registry, _ := p.Cluster.Registry() // without one, checkKeptID refuses the schema ID
+	return registry
+}
+
+// refuseStoredSubjects looks for the topic's subjects in the records of a registry that cannot be used because of cause. It sets the
+// lookupErr of each part that has one, and reports whether there is any. A user who cannot read those records sees no subjects.
+func (p *producer) refuseStoredSubjects(topic string, cause error) (found bool) {
+	reader, err := p.Cluster.Reader(records.Selection{Topic: records.SchemasTopic, Raw: true, Uncommitted: true, Warn: p.Warn})
+	if err != nil {
+		return false
+	}
+
+	stored := store.NewTopicSubjects(topic)
+	_ = p.Cluster.Read([]*records.Reader{reader}, false, func(r *kgo.Record) (bool, error) { // what was read before an error still counts
+		stored.Apply(r)
+		return true, nil
+	})
+
+	for _, s := range []*serializer{&p.keys, &p.values} {
+		if stored.Has(s.isKey()) {
+			s.lookupErr, found = fmt.Errorf("topic %s has a schema in the subject %s, but %w", topic, s.subject, cause), true
+		}
+	}
+	return found
+}
+
 // useTopicSchema makes a serializer use the latest version of the topic's subject, if that exists.
 func (p *producer) useTopicSchema(ctx context.Context, s *serializer, registry *codec.Registry) error {
 	resolved, err := registry.ResolveSubject(ctx, s.subject)
 	if resolved != "" {
 		s.resolved = resolved
 		s.encoder, err = registry.Encoder(ctx, codec.RecordSchema{Subject: s.subject}, s.subject)
-		s.decoder = p.decoder
 		s.notify = p.Env.Errln
 	}
 	if err != nil {
-		return fmt.Errorf("failed to look up subject %s: %w To write the records unchecked, add --raw.", s.subject, withoutCode(err))
+		return fmt.Errorf("failed to look up subject %s: %w", s.subject, withoutCode(err))
 	}
 	return nil
 }
@@ -119,39 +153,28 @@ func withoutCode(err error) error {
 
 // serialize replaces the text in the key and the value of a record with the bytes to write.
 func (p *producer) serialize(r *parsedRecord) error {
-	if err := p.keys.serialize(r.Record, &r.Key, r.keyOriginal); err != nil {
-		return err
+	if err := p.keys.serialize(r.Record, &r.Key, r.keyOrigin); err != nil {
+		return p.advise(err)
 	}
-	if err := p.values.serialize(r.Record, &r.Value, r.valueOriginal); err != nil {
-		return err
-	}
-
-	// If only one part has a schema here, the other keeps its ID, which may be from another registry.
-	switch {
-	case p.values.encoder != nil && p.keys.encoder == nil:
-		return p.checkKeptID(r.Record, &p.keys, r.keyOriginal)
-	case p.keys.encoder != nil && p.values.encoder == nil:
-		return p.checkKeptID(r.Record, &p.values, r.valueOriginal)
-	}
-	return nil
+	return p.advise(p.values.serialize(r.Record, &r.Value, r.valueOrigin))
 }
 
-// checkKeptID verifies that a key or a value that is copied with its schema ID still decodes to the same text. original may
-// be nil.
-func (p *producer) checkKeptID(r *kgo.Record, s *serializer, original *records.Original) error {
-	if !original.HasSchema() || !original.Schema.HasID() || s.named != nil {
-		return nil
+// bypassable is an error that --raw avoids.
+type bypassable struct{ error }
+
+// advise suggests --raw for a bypassable error, unless that would also bypass a rule, which may encrypt the other part of the record.
+func (p *producer) advise(err error) error {
+	if _, ok := errors.AsType[bypassable](err); !ok || p.keys.hasRule() || p.values.hasRule() {
+		return err
 	}
-	if decoded, _ := p.decoder.Decode(r, s.isKey(), false); decoded.Problem == "" && original.IsText(decoded.Text) {
-		return nil
-	}
-	return fmt.Errorf("the schema ID of the %[1]s does not stand for the same schema in this registry; register the schema as "+
-		"%[2]s, or select one with --%[1]s-schema", s.part, s.subject)
+	return fmt.Errorf("%w\nTo write the bytes as they are, add --raw.", err)
 }
 
-// serialize converts *data, which is the key or the value of record. original may be nil.
-func (s *serializer) serialize(record *kgo.Record, data *[]byte, original *records.Original) (err error) {
-	text := *data
+func (s *serializer) hasRule() bool { return s.encoder != nil && s.encoder.WriteErr() != nil }
+
+// serialize converts *data, which is the key or the value of record.
+func (s *serializer) serialize(record *kgo.Record, data *[]byte, from origin) (err error) {
+	text, original := *data, from.original
 	wasNamed := original.HasSchema() && !original.Schema.HasID()
 	switch {
 	case text == nil && s.selected == nil:
@@ -162,38 +185,61 @@ func (s *serializer) serialize(record *kgo.Record, data *[]byte, original *recor
 	case s.named != nil:
 		return withoutCode(s.named.Encode(record, false))
 	case s.lookupErr != nil:
-		return s.lookupErr
-	case s.decoder != nil && wasNamed:
-		return fmt.Errorf("the %[1]s has no schema ID, but the topic has the subject %[2]s; to copy it as it is, add --raw, "+
-			"or to add the ID, --%[1]s-schema latest", s.part, s.subject)
+		return bypassable{s.lookupErr}
+	case s.resolved != "" && wasNamed:
+		return bypassable{fmt.Errorf("the %[1]s has no schema ID, but the topic has the subject %[2]s; to add the ID, "+
+			"use --%[1]s-schema latest", s.part, s.subject)}
 	}
 
 	*data, err = bytesFor(original, s.part, text)
-	if s.encoder == nil || (err == nil && s.hasTopicSchema(record, original)) {
-		return err
+	if s.encoder == nil {
+		return cmp.Or(err, s.checkKeptID(record, from))
+	}
+	if err == nil && s.hasTopicSchema(record, from) {
+		return nil
 	}
 
 	if *data, err = textFor(original, s.encoder, s.part, text); err != nil {
 		return err
 	}
-	if err = withoutCode(s.encoder.Encode(record, s.isKey())); err != nil && s.selected == nil {
-		return fmt.Errorf("%w\nThe topic has the subject %s, so each %s must be JSON that matches its latest version. "+
-			"To write the bytes as they are, add --raw.", err, s.subject, s.part)
+	if err = withoutCode(s.encoder.Encode(record, s.isKey())); err != nil && s.selected == nil && !s.hasRule() {
+		return bypassable{fmt.Errorf("%w\nThe topic has the subject %s, so each %s must be JSON that matches its latest version.",
+			err, s.subject, s.part)}
 	}
 
-	if s.notify != nil {
+	if s.notify != nil && err == nil {
 		s.notify(fmt.Sprintf("Serializing %ss with the latest version of subject %s.", s.part, s.subject))
 		s.notify = nil
 	}
 	return err
 }
 
-// hasTopicSchema reports whether r is already serialized with a version of the topic's subject, and can be copied exactly. In
-// another registry the same ID can stand for another schema, so the bytes must also still decode to the same text.
-func (s *serializer) hasTopicSchema(r *kgo.Record, original *records.Original) bool {
-	if s.decoder == nil {
+// checkKeptID verifies the schema ID of a key or a value that is copied to a topic without a subject for it.
+func (s *serializer) checkKeptID(r *kgo.Record, from origin) error {
+	switch {
+	case s.decoder == nil:
+		return nil
+	case from.problem != "":
+		// What the source could not decode must not acquire a meaning here.
+		if decoded, ok := s.decoder.Decode(r, s.isKey(), true); !ok || decoded.Text == nil {
+			return nil
+		}
+	case from.original.HasSchema() && from.original.Schema.HasID():
+		if decoded, _ := s.decoder.Decode(r, s.isKey(), false); from.original.Matches(decoded) {
+			return nil
+		}
+	default:
+		return nil
+	}
+	return bypassable{fmt.Errorf("the schema ID of the %[1]s is not known to stand for the same schema here; check that both commands "+
+		"use their cluster's --registry, and register the schema as %[2]s or select one with --%[1]s-schema", s.part, s.subject)}
+}
+
+// hasTopicSchema reports whether r is already serialized with a version of the topic's subject, and can be copied exactly.
+func (s *serializer) hasTopicSchema(r *kgo.Record, from origin) bool {
+	if s.resolved == "" || from.problem != "" {
 		return false
 	}
 	decoded, _ := s.decoder.Decode(r, s.isKey(), false)
-	return decoded.Problem == "" && decoded.Schema.Subject == s.resolved && (original == nil || original.IsText(decoded.Text))
+	return decoded.Problem == "" && decoded.Schema.Subject == s.resolved && (from.original == nil || from.original.Matches(decoded))
 }

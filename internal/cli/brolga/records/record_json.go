@@ -43,7 +43,13 @@ func detectInput(line []byte) (string, error) {
 // parsedRecord is a record of the input, whose key and value are still text.
 type parsedRecord struct {
 	*kgo.Record
-	keyOriginal, valueOriginal *records.Original // may be nil
+	keyOrigin, valueOrigin origin
+}
+
+// origin is what consume has said about a key or a value. At most one field is set.
+type origin struct {
+	original *records.Original
+	problem  string // why it was not decoded
 }
 
 // explainJSON words an error of package json without the names of Go types.
@@ -112,7 +118,7 @@ func fromJSON(line []byte) (*parsedRecord, error) {
 		record.Headers = append(record.Headers, kgo.RecordHeader{Key: string(name), Value: value})
 	}
 
-	return &parsedRecord{record, parsed.KeyOriginal, parsed.ValueOriginal}, nil
+	return &parsedRecord{record, origin{parsed.KeyOriginal, parsed.KeyError}, origin{parsed.ValueOriginal, parsed.ValueError}}, nil
 }
 
 // partBytes returns the bytes of a key or a value. JSON other than a string or null stands for its own text.

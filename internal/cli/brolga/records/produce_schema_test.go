@@ -1,0 +1,180 @@
+package records
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/brolga-io/brolga/embedded"
+	"github.com/brolga-io/brolga/internal/cli/clitest"
+)
+
+const (
+	encrypt       = `{"domainRules":[{"name":"hide","kind":"TRANSFORM","mode":"WRITEREAD","type":"ENCRYPT","tags":["PII"]}]}`
+	priceFirst    = `{"type":"record","name":"Order","fields":[{"name":"price","type":"int"},{"name":"quantity","type":"int"}]}`
+	quantityFirst = `{"type":"record","name":"Order","fields":[{"name":"quantity","type":"int"},{"name":"price","type":"int"}]}`
+	order         = `{"price":90000,"quantity":2}`
+	foreignID     = "schema ID of the value.*--registry.*--raw"
+)
+
+// request sends JSON to the registry.
+func (c cluster) request(method, path, body string) {
+	c.Helper()
+	client, err := sr.NewClient(sr.URLs(c.registry))
+	if err == nil {
+		err = client.Do(c.Context(), method, path, json.RawMessage(body), new(any))
+	}
+	if err != nil {
+		c.Fatal(err)
+	}
+}
+
+func (c cluster) registerWithRules(subject, text, ruleSet string) {
+	c.Helper()
+	c.request(http.MethodPost, "/subjects/"+subject+"/versions", fmt.Sprintf(`{"schema":%q,"ruleSet":%s}`, text, ruleSet))
+}
+
+// refusesWithoutBypass checks that a command fails for a reason, and does not suggest --raw.
+func (c cluster) refusesWithoutBypass(line, stdin, reason string) {
+	c.Helper()
+	env, _, errs := clitest.Env(stdin)
+	if code := c.execute(env, line); code != 1 || !strings.Contains(errs.String(), reason) {
+		c.Errorf("%s: got exit code %d, want 1 and %q:\n%s", line, code, reason, errs)
+	}
+	if strings.Contains(errs.String(), "--raw") {
+		c.Errorf("%s suggests --raw:\n%s", line, errs)
+	}
+}
+
+func withoutGUIDs(export string) string {
+	return regexp.MustCompile(`"guid":"[^"]*",`).ReplaceAllString(export, "")
+}
+
+func TestProduceRefusesASchemaThatEncrypts(t *testing.T) {
+	t.Parallel()
+	c := start(t, "pay", "keyed", "referring", "overridden", "checked")
+	c.registerWithRules("pay-value", paymentV1, encrypt)
+	c.register("pay-key", `"string"`)
+	c.registerWithRules("keyed-key", `"int"`, encrypt)
+	c.request(http.MethodPost, "/subjects/referring-value/versions",
+		`{"schema":"[\"P\"]","references":[{"name":"P","subject":"pay-value","version":1}]}`)
+	c.request(http.MethodPut, "/config/overridden-value", `{"overrideRuleSet":`+encrypt+`}`)
+	c.register("overridden-value", paymentV1)
+	for _, args := range []string{
+		"pay", "pay --dry-run", "pay --value text", "checked --value-schema 1", "checked --raw --value-schema pay-value:1", "keyed --key 1",
+		"referring", "overridden",
+	} {
+		c.refusesWithoutBypass("produce "+args, `{"amount":1}`, `rule "hide" of type ENCRYPT`)
+	}
+	c.refusesWithoutBypass("produce pay --key unquoted", `{"amount":1}`, "pay-key")
+	c.prints("consume pay keyed referring overridden checked", "")
+
+	c.run(`produce pay --tombstone --key "k"`, "", 0, "")
+	c.registerWithRules("checked-value", paymentV1, `{"domainRules":[{"name":"positive","kind":"CONDITION","mode":"WRITE","type":"CEL"}]}`)
+	c.run("produce checked", `{"amount":1}`, 0, "")
+}
+
+func TestEncryptedRecordsCanBeCopiedButNotEdited(t *testing.T) {
+	t.Parallel()
+	c := start(t, "from", "same", "plain")
+	c.registerWithRules("from-value", `"string"`, encrypt)
+	c.registerWithRules("same-value", `"string"`, encrypt)
+	const stored = "\x00\x00\x00\x00\x01\x0ccipher"
+	c.run("produce from --raw", stored, 0, "")
+	export := c.run("consume from --json", "", 0, silent)
+	for _, topic := range []string{"same", "plain"} {
+		c.run("produce "+topic, export, 0, "")
+		c.prints("consume --raw "+topic, stored+"\n")
+	}
+	c.refusesWithoutBypass("produce same", strings.Replace(export, "cipher", "secret", 1), "ENCRYPT")
+
+	// The same text and ID, but without the rule.
+	unencrypted := start(t, "from")
+	unencrypted.register("from-value", `"string"`)
+	unencrypted.run("produce from", `"secret"`, 0, "")
+	c.refusesWithoutBypass("produce same", unencrypted.run("consume from --json", "", 0, silent), "ENCRYPT")
+}
+
+func TestCopyKeepsAnIDOnlyIfItNamesTheSameSchema(t *testing.T) {
+	t.Parallel()
+	source := start(t, "prefix", "header")
+	source.register("prefix-value", priceFirst)
+	source.run("produce prefix", order, 0, "")
+	source.run("produce header --input json --raw",
+		`{"value":"oP4KBA==","valueEncoding":"base64","headers":[{"name":"__value_schema_id","value":"AAAAAAE=","valueEncoding":"base64"}]}`, 0, "")
+	prefixed, inHeader := source.run("consume prefix --json", "", 0, silent), source.run("consume header --json", "", 0, silent)
+	exports := []string{prefixed, inHeader, withoutGUIDs(prefixed)}
+
+	same := start(t, "t")
+	same.register("elsewhere", priceFirst)
+	swapped := start(t, "t", "own", "raw")
+	swapped.register("elsewhere", quantityFirst)
+	swapped.register("own-value", priceFirst)
+	empty := start(t, "t")
+	none := cluster{T: t, broker: embedded.New(t, embedded.WithTopic("t", 1))}
+	for _, export := range exports {
+		same.run("produce t", export, 0, "")
+		swapped.run("produce own", export, 0, "Serializing values")
+		for _, c := range []cluster{swapped, empty, none} {
+			c.run("produce t", export, 1, foreignID)
+		}
+	}
+	same.prints("consume t", strings.Repeat(order+"\n", len(exports)))
+	swapped.prints("consume own", strings.Repeat(order+"\n", len(exports)))
+
+	swapped.registry = "" // the broker says that the topic has no subject, and where its registry is
+	swapped.run("produce t", prefixed, 1, foreignID)
+	swapped.prints("consume t", "")
+	swapped.run("produce raw --raw", prefixed, 0, "")
+	swapped.prints("consume raw --raw", source.run("consume prefix --raw", "", 0, ""))
+
+	// The record decodes to the same text, but is another event.
+	renamed := start(t, "t")
+	renamed.register("elsewhere", strings.Replace(priceFirst, "Order", "Refund", 1))
+	renamed.run("produce t", prefixed, 1, foreignID)
+}
+
+func TestUndecodedDataAcquiresNoMeaningInACopy(t *testing.T) {
+	t.Parallel()
+	source := cluster{T: t, broker: embedded.New(t, embedded.WithTopic("t", 1))}
+	const stored = "\x00\x00\x00\x00\x01\x02\x04"
+	source.run("produce t", stored, 0, "")
+	export := source.run("consume t --json", "", 0, "not decoded")
+	source.run("produce t", export, 0, "")
+	source.prints("consume t --raw", stored+"\n"+stored+"\n")
+
+	other := start(t, "t", "own")
+	other.register("own-value", quantityFirst)
+	other.run("produce t", export, 1, foreignID)
+	other.run("produce own", export, 1, "--raw")
+}
+
+func TestProduceSeesTheSubjectsOfAStandaloneRegistry(t *testing.T) {
+	t.Parallel()
+	c := cluster{T: t, broker: embedded.New(t, embedded.WithTopic("pay", 1), embedded.WithTopic("pa", 1), embedded.WithTopic("_schemas", 1))}
+	const version = `{"key":{"keytype":"SCHEMA","subject":"pay-value","version":1,"magic":1},` +
+		`"value":{"subject":"pay-value","version":1,"id":1,"schema":"\"int\"","deleted":%t}}`
+	c.run("produce _schemas --force --input json", fmt.Sprintf(version, false), 0, "")
+	c.run("produce pay", "1", 1, "pay-value.*--registry.*--raw")
+	c.prints("consume pay", "")
+	c.run("produce pay --raw", "1", 0, silent)
+	c.run("produce pay --tombstone --key k", "", 0, silent)
+	c.run("produce pa", "1", 0, "")
+
+	c.run("produce _schemas --force --input json", fmt.Sprintf(version, true), 0, "")
+	c.run("produce pay", "1", 0, "")
+
+	const alias = `{"key":{"keytype":"CONFIG","subject":"pay-key","magic":0},"value":{"alias":"ids"}}`
+	c.run("produce _schemas --force --input json", alias, 0, "")
+	c.run("produce pay --key k", "1", 1, "pay-key.*--registry.*--raw")
+
+	if _, err := c.broker.Inject(embedded.Fault{API: "Fetch", Error: "TOPIC_AUTHORIZATION_FAILED"}); err != nil {
+		t.Fatal(err)
+	}
+	c.run("produce pay --key k", "1", 0, "not checked")
+}
