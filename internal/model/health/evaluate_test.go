@@ -471,3 +471,16 @@ func TestSharedCardNamesOvertakenGroup(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestAdviceCountsPartitionsThatAreNotLateYet(t *testing.T) {
+	t.Parallel()
+	for want, otherBacklog := range map[string]int64{"run more of them": 900, "Over 90% of the backlog is in t-0": 10} {
+		g := Group{Name: "g", Members: 1, Limit: time.Minute, Waits: []Wait{
+			{Topic: "t", Partition: 0, End: 1000, Duration: 61 * time.Second},
+			{Topic: "t", Partition: 1, End: otherBacklog, Duration: 59 * time.Second},
+		}}
+		if got := g.Finding().Remedy; !strings.Contains(got, want) {
+			t.Errorf("%q lacks %q", got, want)
+		}
+	}
+}

@@ -157,13 +157,14 @@ func (g Group) advice(name Name) string {
 		return "Add consumers or speed them up. "
 	case late[0].Stopped > 0:
 		return "If a consumer is stuck or fails on a record, fix it, or stop the group and skip the record. "
-	case len(late) == 1:
+	case len(g.Waits) == 1:
 		return "Only one partition is late, and consumers cannot share it: spread the keys over more partitions, or speed up its consumer. "
 	}
 
-	// A consumer that cannot keep up with one partition is late in its others too.
+	// A consumer that cannot keep up with one partition is late in its others too. Waits within the limit count, because the
+	// partitions of a group that is too slow for all of them pass it one after another.
 	var total int64
-	for _, w := range late {
+	for _, w := range g.Waits {
 		total += w.End - w.Offset
 	}
 	for _, w := range late {
