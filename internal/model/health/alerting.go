@@ -114,7 +114,7 @@ type Notifier struct {
 	// Failure is a sentence that says why the console's last message was not delivered. It names only the webhook's host. It is empty
 	// once any console has delivered another.
 	Failure string `json:"failure,omitempty"`
-	// Sent has the last message about each finding, whichever console delivered it.
+	// Sent has the last message about each finding, and the last test message, whichever console delivered it.
 	Sent map[Name]Notification `json:"sent,omitempty"`
 }
 

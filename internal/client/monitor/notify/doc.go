@@ -15,7 +15,8 @@
 //
 // Every built-in console runs the timers, and publishes its state in its broker's status, which the others read directly, without a
 // quorum. The one that has been watching for the longest sends, unless its messages fail. All keep the newest record of each message,
-// so a successor neither repeats a finding nor forgets to resolve it. Nothing is stored on disk.
+// so a successor neither repeats a finding nor forgets to resolve it. A test message is recorded in the same way, so
+// that it ends the failures of all consoles. Nothing is stored on disk.
 //
 // # Concurrency
 //

@@ -33,6 +33,9 @@ const minRetry, maxRetry = 10 * time.Second, 2 * time.Minute
 // maxText limits the bytes of a summary, a cause and a remedy.
 const maxText = 2000
 
+// testMessage is the key of the last test message in health.Notifier.Sent, from which the other consoles learn that the webhook works.
+const testMessage health.Name = "test"
+
 // Sample is one evaluation of the health model, with its input.
 type Sample struct {
 	health.Observations
@@ -46,6 +49,7 @@ type Notifier struct {
 	cluster   string
 	samples   chan Sample
 	published atomic.Pointer[health.Notifier] // a copy of state
+	tested    atomic.Bool                     // a test message has been delivered since the last sample
 
 	// Only Run uses the other fields.
 	state      health.Notifier
@@ -78,17 +82,26 @@ func New(webhook, cluster string, broker *int32) (*Notifier, error) {
 // Host returns the host and the port of the webhook. The rest of its URL is a secret.
 func (n *Notifier) Host() string { return n.url.Host }
 
-// Status returns the notifier's state as of its last sample. It returns nothing before the first, or if n is nil.
+// Status returns the notifier's state as of its last sample or test. It returns nothing before the first, or if n is nil.
 func (n *Notifier) Status() []health.Notifier {
 	if n == nil || n.published.Load() == nil {
 		return nil
 	}
-	return []health.Notifier{*n.published.Load()}
+
+	status := *n.published.Load()
+	if n.tested.Load() {
+		status.Failure = ""
+	}
+	return []health.Notifier{status}
 }
 
 // Test posts a test message, whether or not this console is the one that sends. The error is a sentence for the user.
 func (n *Notifier) Test(ctx context.Context, clusterID string) error {
-	return n.post(ctx, "Test", message{Status: "test", ClusterID: clusterID, Summary: "notifications reach this webhook"})
+	err := n.post(ctx, "Test", message{Status: "test", ClusterID: clusterID, Summary: "notifications reach this webhook"})
+	if err == nil {
+		n.tested.Store(true)
+	}
+	return err
 }
 
 // Observe passes a sample to Run. It never blocks: a sample is dropped while another is waiting for a slow receiver.
@@ -114,6 +127,9 @@ func (n *Notifier) Run(ctx context.Context, log *slog.Logger) {
 func (n *Notifier) process(ctx context.Context, s Sample, log *slog.Logger) {
 	n.state.SinceMs = cmp.Or(n.state.SinceMs, s.Now.UnixMilli())
 	n.advanceTimers(s)
+	if n.tested.Swap(false) {
+		n.record(testMessage, health.Notification{AtMs: max(s.Now.UnixMilli(), n.state.Sent[testMessage].AtMs+1)})
+	}
 	maySend := n.coordinate(s.Notifiers) && !s.Now.Before(n.retryAt)
 
 	var failure error
@@ -146,6 +162,11 @@ func (n *Notifier) process(ctx context.Context, s Sample, log *slog.Logger) {
 func (n *Notifier) record(name health.Name, sent health.Notification) {
 	n.state.Sent[name], n.state.Failure = sent, ""
 	n.backoff.Reset()
+	if name == testMessage {
+		// The sample may be older than the test, and other consoles report their failures until they have learned of it.
+		delete(n.timers, problem{health.NotificationsFailing, "cluster"})
+		n.retryAt = time.Time{}
+	}
 
 	// This console may have been stalled, or cut off from what another one has reported. Its earlier samples cannot resolve that.
 	maps.DeleteFunc(n.recoveries, func(p problem, _ recovery) bool { return p.finding == name })
@@ -218,7 +239,7 @@ func (n *Notifier) assess(now time.Time, name health.Name, last, next health.Not
 
 	for _, subject := range next.Subjects {
 		p := problem{name, subject}
-		if now.Sub(n.timers[p].since) < name.AlertAfter() {
+		if t, running := n.timers[p]; !running || now.Sub(t.since) < name.AlertAfter() {
 			continue
 		}
 

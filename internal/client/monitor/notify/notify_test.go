@@ -468,6 +468,42 @@ func TestFailingReceiverIsRetriedAndReported(t *testing.T) {
 	}
 }
 
+func TestSuccessfulTestEndsTheFailure(t *testing.T) {
+	t.Parallel()
+	for name, brokers := range map[string][]int32{"standalone": {0}, "built-in": {1, 2, 3}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t, brokers...)
+			tested := w.consoles[brokers[len(brokers)-1]]
+			w.respondWith(http.StatusInternalServerError)
+			w.fullDisks = []int32{1}
+			w.pass(time.Minute)
+			w.fullDisks = nil
+			w.pass(time.Hour) // so that the warning is due
+
+			if err := tested.Test(t.Context(), ""); err == nil || tested.Status()[0].Failure == "" {
+				t.Fatalf("a rejected test returned %v, and left the status %+v", err, tested.Status())
+			}
+			stale := w.sample()
+			w.respondWith(http.StatusOK)
+			if err := tested.Test(t.Context(), ""); err != nil {
+				t.Fatal(err)
+			}
+			if failure := tested.Status()[0].Failure; failure != "" {
+				t.Errorf("the console still reports %q", failure)
+			}
+
+			tested.process(t.Context(), stale, slog.New(slog.DiscardHandler))
+			w.pass(interval)
+			if f := w.sample().Find(health.NotificationsFailing); f != nil {
+				t.Errorf("the finding has remained: %+v", f)
+			}
+			w.pass(time.Hour)
+			w.expect("1h1m0s test  []")
+		})
+	}
+}
+
 func TestSenderThatCannotDeliverMakesWay(t *testing.T) {
 	w := newWorld(t, 1, 2)
 	w.consoles[1].url.Path = "/mistyped"
