@@ -17,7 +17,8 @@ const maxGraphTopics = 20 * adminapi.MaxFlowTopics
 var (
 	// defaultClientID matches the IDs that libraries and tools choose, which say nothing about the application.
 	defaultClientID = regexp.MustCompile(`^(|(producer|consumer)(-\d+)?|consumer-.+|rdkafka|sarama|kgo|kafkajs|kcat|ruby-kafka|karafka|` +
-		`waterdrop|console-(share-)?(producer|consumer)|perf-(producer|consumer)-client|(kafka-python|aiokafka|faststream|faust)-.+)$`)
+		`waterdrop|console-(share-)?(producer|consumer)|perf-(producer|(share-)?consumer)-client(-\d+)?|` +
+		`brolga-(cli|console|http-proxy|mirror-tool)|(kafka-python|aiokafka|faststream|faust)-.+)$`)
 	// instanceSuffix matches what distinguishes the clients of one application: numbers, UUIDs, roles, the names that Kubernetes
 	// gives to pods, and the threads of Kafka Streams.
 	instanceSuffix = regexp.MustCompile(`([-_.](\d+|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|producer|consumer|` +

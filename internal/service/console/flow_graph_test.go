@@ -2,6 +2,7 @@ package console
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 
@@ -57,6 +58,21 @@ func TestClientsAreGroupedIntoApplications(t *testing.T) {
 	} {
 		if got := apps.ofClient(id); got != want {
 			t.Errorf("client %q belongs to %q, want %q", id, got, want)
+		}
+	}
+}
+
+func TestOwnCommandsAreNotAnApplication(t *testing.T) {
+	t.Parallel()
+	for _, id := range []string{
+		"brolga-cli", "brolga-mirror-tool", "brolga-http-proxy", adminapi.ConsoleClientID, "console-consumer", "perf-share-consumer-client-2",
+	} {
+		apps := applicationsOf(groupsWithMembers(map[string][]string{"audit": {id}, "billing": {id, id}}))
+		if want := (applications{"audit": "audit", "billing": "billing"}); !maps.Equal(apps, want) {
+			t.Errorf("groups with the client %s belong to %v, want %v", id, apps, want)
+		}
+		if app := apps.ofClient(id); app != "" {
+			t.Errorf("client %s belongs to %q", id, app)
 		}
 	}
 }
