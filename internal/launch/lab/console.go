@@ -2,6 +2,7 @@ package lab
 
 import (
 	"fmt"
+	"path/filepath"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/version"
@@ -54,6 +55,7 @@ func serveConsole(lab *Lab) (stop func(), err error) {
 	}
 
 	opts := console.Options{Log: lab.o.Log, Lab: lab, BasePath: address.Path, HistoryDir: lab.o.Dir}
+	opts.StateFile = filepath.Join(lab.o.Dir, "console-clusters.json")
 	opts.Clusters, opts.Hosts = []console.ClusterOptions{cluster}, []string{address.Host}
 	if secured {
 		keyStore := map[string]string{"ssl.keystore.location": lab.o.secured.Certificate(1)}

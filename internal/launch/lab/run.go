@@ -153,7 +153,7 @@ func runLab(opts Options, stdout io.Writer) error {
 		return err
 	}
 	opts.Program = program
-	opts.Log = slog.New(slog.NewTextHandler(io.Discard, nil))
+	opts.Log = terminalLog(stdout)
 
 	signals := make(chan os.Signal, 2)
 	stopsignal.Notify(signals)
@@ -197,6 +197,11 @@ func runLab(opts Options, stdout io.Writer) error {
 		stopConsole()
 	}
 	return lab.Close()
+}
+
+// terminalLog returns the log of the lab's own process. It has only errors, such as those that the console refers to by an ID.
+func terminalLog(w io.Writer) *slog.Logger {
+	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: slog.LevelError}))
 }
 
 // printWelcome prints the lab's endpoints and some commands to try.
