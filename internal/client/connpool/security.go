@@ -22,9 +22,9 @@ var visitorProperties = []string{
 // VisitorSecurity translates properties that do not come from the operator, and must therefore use nothing of this machine.
 // Errors are of type *failure.Error.
 func VisitorSecurity(props map[string]string) (settings clientsecurity.Settings, err error) {
-	if key, found := unknownKey(props, visitorProperties); found {
-		return settings, failure.Invalid("properties."+key, "Unsupported property. The supported properties are "+
-			strings.Join(visitorProperties, ", ")+".")
+	if keys := unknownKeys(props, visitorProperties); len(keys) > 0 {
+		return settings, failure.Invalid("properties."+keys[0], "Unsupported property "+wording.Clip(strings.Join(keys, ", "), 200)+
+			". Give certificates and keys as PEM text, not as files. The supported properties are "+strings.Join(visitorProperties, ", ")+".")
 	}
 
 	if settings, err = clientsecurity.Translate(props, clientsecurity.Host{}); err == nil {
@@ -44,8 +44,8 @@ func (o Options) security() (settings clientsecurity.Settings, err error) {
 	if !o.FromOperator {
 		return VisitorSecurity(o.Properties)
 	}
-	if key, found := unknownKey(o.Properties, config.ClientSecurityKeys); found {
-		return settings, fmt.Errorf("Unsupported property %s for cluster %s: see docs/reference/client-properties.md", key, o.Name)
+	if keys := unknownKeys(o.Properties, config.ClientSecurityKeys); len(keys) > 0 {
+		return settings, fmt.Errorf("Unsupported property %s for cluster %s: see docs/reference/client-properties.md", keys[0], o.Name)
 	}
 
 	if settings, err = clientsecurity.Translate(o.Properties, clientsecurity.OperatorHost()); err != nil {
@@ -54,12 +54,7 @@ func (o Options) security() (settings clientsecurity.Settings, err error) {
 	return settings, nil
 }
 
-// unknownKey returns the first key of props, in sorted order, that is not in known.
-func unknownKey(props map[string]string, known []string) (key string, found bool) {
-	for _, key := range slices.Sorted(maps.Keys(props)) {
-		if !slices.Contains(known, key) {
-			return key, true
-		}
-	}
-	return "", false
+// unknownKeys returns the keys of props that are not in known, sorted.
+func unknownKeys(props map[string]string, known []string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(props)), func(key string) bool { return slices.Contains(known, key) })
 }

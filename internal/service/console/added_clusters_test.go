@@ -2,7 +2,10 @@ package console
 
 import (
 	"crypto/tls"
+	"fmt"
+	"maps"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -203,4 +206,85 @@ func TestAddedClusterFollowsThePermissionOfCredentials(t *testing.T) {
 
 	own.Close()
 	w.rejected("GET", topics, nil, 502, "CLUSTER_OFFLINE")
+}
+
+// expectIDs checks the names of the listed clusters, by ID.
+func (w *testEnv) expectIDs(want map[string]string) {
+	w.t.Helper()
+	got := map[string]string{}
+	for _, cluster := range get[view.ClusterList](w, "GET", clustersPath, nil).Clusters {
+		got[cluster.ID] = cluster.Name
+	}
+	if !maps.Equal(got, want) {
+		w.t.Errorf("the clusters are %v, want %v", got, want)
+	}
+}
+
+// withState returns the options of a console that has a state file, and calls its configured cluster name.
+func withState(file, name string) func(*Options) {
+	return func(o *Options) { o.StateFile, o.Clusters[0].Name = file, name }
+}
+
+func TestAddedClustersKeepTheirURLs(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "console.json")
+	w := newTestEnv(t, withState(file, "fake"))
+	for _, name := range []string{"東京", "大阪", "Prod"} {
+		get[jsontype.Done](w, "POST", clustersPath, view.NewCluster{Name: name, BootstrapServers: w.fake.ListenAddrs()})
+	}
+	get[jsontype.Done](w, "DELETE", clustersPath+"/cluster", nil)
+	w.s.Close()
+
+	newTestEnv(t, withState(file, "prod")).expectIDs(map[string]string{"cluster-2": "大阪", "prod": "Prod", "prod-2": "prod"})
+}
+
+func TestClustersStoredWithoutIDsKeepTheirURLs(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "console.json")
+	state := fmt.Sprintf(`{"version": 1, "clusters": [{"name": "Prod", "bootstrapServers": [%[1]q]},
+		{"name": "PROD", "bootstrapServers": [%[1]q]}]}`, startFake(t).ListenAddrs()[0])
+	if err := os.WriteFile(file, []byte(state), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	w := newTestEnv(t, withState(file, "prod"))
+	w.expectIDs(map[string]string{"prod": "prod", "prod-2": "Prod", "prod-3": "PROD"})
+	w.s.Close()
+	newTestEnv(t, withState(file, "other")).expectIDs(map[string]string{"other": "other", "prod-2": "Prod", "prod-3": "PROD"})
+}
+
+func TestReadOnlyClusterCanBeRemoved(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "console.json")
+	w := newTestEnv(t, withState(file, "fake"))
+	servers := startFake(t).ListenAddrs()
+	get[jsontype.Done](w, "POST", clustersPath, view.NewCluster{Name: "viewed", BootstrapServers: servers, ReadOnly: true})
+	get[jsontype.Done](w, "POST", clustersPath, view.NewCluster{Name: "writable", BootstrapServers: servers})
+	w.s.Close()
+
+	for _, forbid := range []func(*Options){func(o *Options) { o.FixedClusters = true }, func(o *Options) { o.ReadOnly = true }} {
+		w = newTestEnv(t, withState(file, "fake"), forbid)
+		w.rejected("DELETE", clustersPath+"/viewed", nil, 403, "READ_ONLY")
+		w.s.Close()
+	}
+
+	w = newTestEnv(t, withState(file, "fake"))
+	w.rejected("DELETE", clustersPath+"/viewed/topics/t", nil, 403, "READ_ONLY")
+	get[jsontype.Done](w, "DELETE", clustersPath+"/viewed?dryRun=true", nil)
+	get[jsontype.Done](w, "DELETE", clustersPath+"/viewed", nil)
+	w.expectIDs(map[string]string{"fake": "fake", "writable": "writable"})
+	if w.s.clusters.find("writable").ReadOnly {
+		t.Error("a cluster has stayed read-only after a run with fixed clusters")
+	}
+}
+
+func TestPropertiesThatNameFilesAreRefusedByName(t *testing.T) {
+	t.Parallel()
+	w := newTestEnv(t)
+	problem := w.rejected("POST", clustersPath, view.NewCluster{Name: "s", BootstrapServers: w.fake.ListenAddrs(), Properties: map[string]string{
+		"security.protocol": "SSL", "ssl.key.password": "secret", "ssl.truststore.type": "PEM", "ssl.truststore.location": "ca.pem",
+	}}, 400, "INVALID_REQUEST")
+	if want := "Unsupported property ssl.key.password, ssl.truststore.location. "; !strings.HasPrefix(problem.Message, want) {
+		t.Errorf("got %q, want %q", problem.Message, want)
+	}
 }

@@ -149,6 +149,13 @@ func checkNewCluster(in *view.NewCluster) error {
 	}
 
 	in.BootstrapServers = servers
+
+	// Java clients need these beside PEM text. They are not stored, because earlier releases drop a cluster that has them.
+	for _, key := range []string{"ssl.truststore.type", "ssl.keystore.type"} {
+		if strings.EqualFold(in.Properties[key], "PEM") {
+			delete(in.Properties, key)
+		}
+	}
 	_, err := connpool.VisitorSecurity(in.Properties)
 	return err
 }

@@ -62,16 +62,6 @@ func addedRegistry(in *view.NewSchemaRegistry) (codec.Config, error) {
 	return registry, nil
 }
 
-// savedRegistry is the inverse of addedRegistry.
-func savedRegistry(c codec.Config) *view.NewSchemaRegistry {
-	if !c.Configured() {
-		return nil
-	}
-	return &view.NewSchemaRegistry{
-		URL: strings.Join(c.URLs, ","), Username: c.User, Password: c.Password, Certificates: c.TLS[trustedCertificates],
-	}
-}
-
 // applyKafkaUIRegistry configures the registry and the default deserializers of the cluster whose settings start with prefix.
 func applyKafkaUIRegistry(settings kafkaui.Settings, prefix string, opts *ClusterOptions) (err error) {
 	opts.Deserializers = records.Deserializers{

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -76,6 +77,7 @@ type clusters struct {
 	started bool
 	all     []*cluster
 
+	added    []savedCluster // the clusters in all that users have added, as they entered them
 	searches []storedSearch // saved by users and stored in the state file
 }
 
@@ -90,12 +92,12 @@ func openClusters(ctx context.Context, s *Server) (*clusters, error) {
 		fixed[i].Shared = true
 	}
 
-	saved, err := cs.load()
-	if err != nil {
+	// The stored IDs are known first, so that a cluster that has been configured since does not take over the URLs of an added one.
+	if err := cs.load(); err != nil {
 		return nil, err
 	}
 
-	for _, opts := range append(fixed, saved...) {
+	for _, opts := range fixed {
 		if first := cs.secured(); first != nil && len(opts.Mechanisms) > 0 {
 			return nil, fmt.Errorf("cluster %s requires sasl.jaas.config, because console users already log in with their credentials for "+
 				"cluster %s", opts.Name, first.Name)
@@ -105,7 +107,7 @@ func openClusters(ctx context.Context, s *Server) (*clusters, error) {
 				"Remove it, or run a separate console with sasl.jaas.config for that cluster", opts.Name)
 		}
 
-		cluster, err := cs.open(opts)
+		cluster, err := cs.open(cs.idFor(opts.Name), opts)
 		if err != nil {
 			return nil, err
 		}
@@ -113,8 +115,14 @@ func openClusters(ctx context.Context, s *Server) (*clusters, error) {
 			return nil, fmt.Errorf("console.webhook.url cannot work, because the console has no identity of its own in cluster %s: "+
 				"a standalone console needs --history-config, and a built-in one needs the node's principal in super.users", opts.Name)
 		}
-		if cluster.HasCredentials && !cluster.perUser() && opts.Source != sampler.SourceAdded && !s.opts.DynamicClusters {
+		if cluster.HasCredentials && !cluster.perUser() && !s.opts.DynamicClusters {
 			cs.withCredentials = append(cs.withCredentials, cluster)
+		}
+	}
+
+	for i := range cs.added {
+		if _, err := cs.openAdded(&cs.added[i]); err != nil {
+			return nil, fmt.Errorf("invalid console state file %s: %w", cs.file, err)
 		}
 	}
 	return cs, nil
@@ -152,51 +160,56 @@ type savedState struct {
 
 type savedCluster struct {
 	view.NewCluster
-	Owner string `json:"owner,omitempty"`
+	ID    string `json:"id,omitempty"`    // earlier releases derived it from the name at each start
+	Owner string `json:"owner,omitempty"` // "" if all users share the cluster
 }
 
 const stateVersion = 1
 
-// load reads the state file, if there is one. It sets cs.searches, and returns the options of the saved clusters.
-func (cs *clusters) load() ([]ClusterOptions, error) {
+// load reads the state file, if there is one, into cs.added and cs.searches.
+func (cs *clusters) load() error {
 	if cs.file == "" {
-		return nil, nil
+		return nil
 	}
 
 	b, err := os.ReadFile(cs.file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		return nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("failed to read the console state file: %w", err)
+		return fmt.Errorf("failed to read the console state file: %w", err)
 	}
 
 	var saved savedState
 	if err := json.Unmarshal(b, &saved); err != nil {
-		return nil, fmt.Errorf("invalid console state file %s: %w", cs.file, err)
+		return fmt.Errorf("invalid console state file %s: %w", cs.file, err)
 	}
 	if saved.Version != stateVersion {
-		return nil, fmt.Errorf("console state file %s has version %d, but this release supports version %d",
-			cs.file, saved.Version, stateVersion)
+		return fmt.Errorf("console state file %s has version %d, but this release supports version %d", cs.file, saved.Version, stateVersion)
 	}
 
 	cs.searches = saved.Searches
-	var all []ClusterOptions
 	for _, c := range saved.Clusters {
 		if _, err := connpool.VisitorSecurity(c.Properties); err != nil { // earlier releases accepted malformed JAAS lines
 			cs.server.log.Warn("Dropping a saved cluster with invalid properties; add it again", "cluster", wording.Clip(c.Name, 100), "err", err)
 			continue
 		}
-
-		o, err := cs.addedOptions(c.NewCluster)
-		if err != nil {
-			return nil, fmt.Errorf("invalid console state file %s: %w", cs.file, err)
-		}
-		o.Owner, o.Shared = c.Owner, c.Owner == ""              // the state file omits the owner of a shared cluster
-		o.ReadOnly = o.ReadOnly || cs.server.opts.FixedClusters // it may be a read-only cluster under another name
-		all = append(all, o)
+		cs.added = append(cs.added, c)
 	}
-	return all, nil
+	return nil
+}
+
+// openAdded is open for a cluster that a user has entered. It sets c.ID if that is empty.
+func (cs *clusters) openAdded(c *savedCluster) (*cluster, error) {
+	opts, err := cs.addedOptions(c.NewCluster)
+	if err != nil {
+		return nil, err
+	}
+	opts.Owner, opts.Shared = c.Owner, c.Owner == ""
+	opts.ReadOnly = opts.ReadOnly || cs.server.opts.FixedClusters // it may be a read-only cluster under another name
+
+	c.ID = cmp.Or(c.ID, cs.idFor(c.Name))
+	return cs.open(c.ID, opts)
 }
 
 // addedOptions returns the options for a cluster that a user has entered.
@@ -218,17 +231,7 @@ func (cs *clusters) saveLocked() error {
 		return nil
 	}
 
-	saved := savedState{Version: stateVersion, Clusters: []savedCluster{}, Searches: cs.searches}
-	for _, cluster := range cs.all {
-		if cluster.Source == sampler.SourceAdded {
-			saved.Clusters = append(saved.Clusters, savedCluster{Owner: cluster.Owner, NewCluster: view.NewCluster{
-				Name: cluster.Name, BootstrapServers: cluster.Bootstrap, ReadOnly: cluster.ReadOnly, Properties: cluster.Properties,
-				SchemaRegistry: savedRegistry(cluster.Registry),
-			}})
-		}
-	}
-
-	b, err := json.MarshalIndent(saved, "", "  ")
+	b, err := json.MarshalIndent(savedState{Version: stateVersion, Clusters: cs.added, Searches: cs.searches}, "", "  ")
 	if err != nil {
 		return err
 	}
@@ -281,12 +284,12 @@ func (cs *clusters) idFor(name string) string {
 
 // has reports whether an ID is in use. Like idFor, it does not lock cs.mu.
 func (cs *clusters) has(id string) bool {
-	return slices.ContainsFunc(cs.all, func(cluster *cluster) bool { return cluster.ID == id })
+	return slices.ContainsFunc(cs.all, func(cluster *cluster) bool { return cluster.ID == id }) ||
+		slices.ContainsFunc(cs.added, func(c savedCluster) bool { return c.ID == id })
 }
 
 // open opens a cluster and appends it to the list. The caller holds cs.mu, unless the console is still being created.
-func (cs *clusters) open(opts ClusterOptions) (*cluster, error) {
-	id := cs.idFor(opts.Name)
+func (cs *clusters) open(id string, opts ClusterOptions) (*cluster, error) {
 	// The history file belongs to the collector if there is one, and otherwise to a cluster whose connections all users share.
 	if opts.CollectAs != nil {
 		collectorOpts := *opts.CollectAs
@@ -323,6 +326,14 @@ func (cs *clusters) start() {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	cs.started = true
+
+	// This stores the IDs that openAdded has derived. It is not done in New, which also serves to check a configuration.
+	if len(cs.added) > 0 && !cs.server.opts.Locked {
+		if err := cs.saveLocked(); err != nil {
+			cs.server.log.Warn("Failed to update the console state file", "err", err)
+		}
+	}
+
 	for _, cluster := range cs.all {
 		if cluster.Collector != nil && !cs.server.opts.Locked {
 			cluster.Collector.Start()
@@ -383,18 +394,15 @@ func (cs *clusters) add(in view.NewCluster, owner string) (*cluster, error) {
 		return nil, &failure.Error{Status: 409, Code: failure.CodeInvalid, Field: "name", Message: "A cluster with this name already exists."}
 	}
 
-	opts, err := cs.addedOptions(in)
-	if err != nil {
-		return nil, err
-	}
-	opts.Owner, opts.Shared = owner, owner == ""
-	cluster, err := cs.open(opts)
+	saved := savedCluster{NewCluster: in, Owner: owner}
+	cluster, err := cs.openAdded(&saved)
 	if err != nil {
 		return nil, err
 	}
 
+	cs.added = append(cs.added, saved)
 	if err := cs.saveLocked(); err != nil {
-		cs.all = cs.all[:len(cs.all)-1]
+		cs.all, cs.added = cs.all[:len(cs.all)-1], cs.added[:len(cs.added)-1]
 		cluster.Close()
 		return nil, err
 	}
@@ -414,6 +422,7 @@ func (cs *clusters) remove(cluster *cluster) error {
 		return failure.NotFound("Cluster not found.")
 	}
 	cs.all = slices.Delete(cs.all, i, i+1)
+	cs.added = slices.DeleteFunc(cs.added, func(c savedCluster) bool { return c.ID == cluster.ID })
 	err := cs.saveLocked()
 	cs.mu.Unlock()
 

@@ -196,7 +196,9 @@ func (c *call) requireWritable() error {
 // requireWritableCluster rejects a mutating request if the selected cluster is read-only. It must follow selectCluster, so that it
 // checks the cluster that the handler gets, and its error reveals no cluster that the caller cannot see.
 func (c *call) requireWritableCluster() error {
-	if c.route.Changes && c.cluster.ReadOnly {
+	// Removing an added cluster changes only the console's list.
+	managesList := c.route.ID == "removeCluster" && !c.server.opts.FixedClusters
+	if c.route.Changes && c.cluster.ReadOnly && !managesList {
 		return readOnlyError("Cluster " + c.cluster.Name + " is configured as read-only.")
 	}
 	return nil
