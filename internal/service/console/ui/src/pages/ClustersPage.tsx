@@ -7,10 +7,11 @@ import { to } from "../lib/cluster.ts";
 import { count } from "../lib/format.ts";
 import { useLoad } from "../lib/load.ts";
 import { amount } from "../lib/order.ts";
+import { parseProperties } from "../lib/properties.ts";
 import { ChangeDialog } from "../parts/ChangeDialog.tsx";
 import { Check, Field } from "../parts/Field.tsx";
 import { Page } from "../parts/Page.tsx";
-import { PlainTable } from "../parts/Plain.tsx";
+import { Empty, PlainTable } from "../parts/Plain.tsx";
 import { Status } from "../parts/Status.tsx";
 
 const sources = { builtin: "this node", environment: "environment", commandline: "command line", added: "added in console" };
@@ -90,6 +91,15 @@ export function ClustersPage({ list }: { list: Live<ClusterList> }) {
   );
 }
 
+/** Replaces the pages of a cluster that is not in the user's list. */
+export function MissingCluster() {
+  return (
+    <Empty title="Cluster not found">
+      It may have been removed, or you may have no access to it now. Select another on the <Link href="/clusters">Clusters</Link> page.
+    </Empty>
+  );
+}
+
 function AddCluster({ onClose }: { onClose: () => void }) {
   const [name, setName] = useState("");
   const [servers, setServers] = useState("");
@@ -127,7 +137,7 @@ function AddCluster({ onClose }: { onClose: () => void }) {
           <Field label="Bootstrap servers" hint="Comma-separated list of host:port pairs">
             <input className="input mono" placeholder="localhost:9092" value={servers} onChange={(e) => setServers(e.target.value)} />
           </Field>
-          <Field label="Client properties" hint="Java client properties, one key=value per line. Required only for secured clusters">
+          <Field label="Client properties" hint="For secured clusters: Java client properties, with certificates and keys as PEM text">
             <textarea className="input" rows={3} value={properties} onChange={(e) => setProperties(e.target.value)} />
           </Field>
           <Field label="Schema registry URL" hint="Optional. Needed for Avro, Protobuf and JSON Schema records">
@@ -153,19 +163,5 @@ function AddCluster({ onClose }: { onClose: () => void }) {
         </>
       )}
     </ChangeDialog>
-  );
-}
-
-/** Parses one key=value pair per line. Unlike Java's properties format, it has no escapes, continuation lines or other separators. */
-function parseProperties(text: string): Record<string, string> {
-  const lines = text
-    .split("\n")
-    .map((line) => line.trim())
-    .filter((line) => line && !line.startsWith("#"));
-  return Object.fromEntries(
-    lines.map((line) => {
-      const at = line.indexOf("=");
-      return at < 0 ? [line, ""] : [line.slice(0, at).trim(), line.slice(at + 1).trim()];
-    }),
   );
 }
