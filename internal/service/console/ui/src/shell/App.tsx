@@ -11,7 +11,7 @@ import { useDenied } from "../lib/permissions.ts";
 import { decodeSegment } from "../lib/url.ts";
 import { Boundary } from "../parts/Boundary.tsx";
 import { Show } from "../parts/Page.tsx";
-import { ClustersPage } from "../pages/ClustersPage.tsx";
+import { ClustersPage, MissingCluster } from "../pages/ClustersPage.tsx";
 import { ClusterPages } from "../pages/ClusterPages.tsx";
 import { StaleGuard } from "./Health.tsx";
 import { Login, useLogin } from "./Login.tsx";
@@ -42,7 +42,8 @@ function Shell({ meta }: { meta: Meta }) {
 
   const list = useLive<ClusterList>({ kind: "clusters" });
   const clusters = list.data?.clusters ?? [];
-  const id = params?.id ? decodeURIComponent(params.id) : (meta.defaultCluster ?? clusters[0]?.id ?? "");
+  const firstId = list.data ? clusters[0]?.id : meta.defaultCluster; // the default may have been removed since
+  const id = params?.id ? decodeURIComponent(params.id) : (firstId ?? "");
   const row = clusters.find((c) => c.id === id);
   const readOnly = meta.readOnly || (row?.readOnly ?? false);
   const transactions = row?.transactions ?? false;
@@ -114,7 +115,7 @@ function Shell({ meta }: { meta: Meta }) {
                   <Route path="/clusters">
                     <ClustersPage list={list} />
                   </Route>
-                  <Route path="/clusters/:id/*?">{cluster.id && <ClusterPages key={cluster.id} />}</Route>
+                  <Route path="/clusters/:id/*?">{list.data && !row ? <MissingCluster /> : <ClusterPages key={cluster.id} />}</Route>
                   <Route>{id ? <Redirect to={to.cluster(id)} replace /> : list.data && <Redirect to="/clusters" replace />}</Route>
                 </Switch>
               </Boundary>

@@ -27,6 +27,7 @@ export function TopBar({ clusters, onMenu, onPalette }: { clusters: ClusterRow[]
         value={cluster.id}
         onChange={(e) => navigate(to.cluster(e.target.value))}
       >
+        {!clusters.some((c) => c.id === cluster.id) && <option value={cluster.id} label="–" disabled />}
         {clusters.map((c) => (
           <option key={c.id} value={c.id}>
             {c.name}
