@@ -13,6 +13,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/model/clientsecurity"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // Error codes of our own. All other codes are Kafka error names.
@@ -76,12 +77,15 @@ func TooMany(message string) error {
 func Explain(err error) (f *Error, ok bool) {
 	var own *Error
 	var rejection Rejection
+	var adminErr *wire.Error
 	var kafkaErr *kerr.Error
 	var opErr *net.OpError
 
 	switch {
 	case errors.As(err, &own):
-		return own, true
+		return own, own.Cause == nil
+	case errors.As(err, &adminErr): // a rejection by the Admin API
+		return Explain(Rejection{Code: kerr.TypedErrorForCode(int16(adminErr.Code)), Message: adminErr.Message})
 	case errors.As(err, new(clientsecurity.CredentialsError)):
 		return &Error{Status: http.StatusBadGateway, Code: CodeOffline, Message: "Cannot log in: " + wording.Clip(err.Error(), 500)}, true
 	case errors.As(err, &rejection):
@@ -116,12 +120,25 @@ func Explain(err error) (f *Error, ok bool) {
 		return &Error{Status: http.StatusBadGateway, Code: CodeOffline,
 			Message: "The server sent a malformed response. Check that its address is that of a Kafka listener."}, true
 	case Unreachable(err):
-		return &Error{Status: http.StatusBadGateway, Code: CodeOffline, Message: "The cluster is unreachable: " + connectionProblem(err),
+		return &Error{Status: http.StatusBadGateway, Code: CodeOffline, Message: wholeCluster + " is unreachable: " + connectionProblem(err),
 			Hint:        "Check that the brokers are running and that the console can reach their advertised addresses.",
 			CommandHint: "Check that the brokers are running and that this client can reach their advertised addresses."}, true
 	}
-	return &Error{Status: http.StatusInternalServerError, Code: CodeInternal, Cause: err,
-		Message: "Internal console error.", Hint: "Search the server log for this error ID to find the cause."}, false
+	return &Error{Status: http.StatusInternalServerError, Code: CodeInternal, Cause: err, Message: "Internal console error."}, false
+}
+
+// wholeCluster is what Explain blames for a connection error.
+const wholeCluster = "The cluster"
+
+// ExplainFrom is Explain for a request that only certain brokers can answer, so that a connection error says nothing about the others.
+// who names them at the start of a sentence, as in "Broker 2".
+func ExplainFrom(who string, err error) *Error {
+	f, _ := Explain(err)
+	named := *f
+	if rest, ok := strings.CutPrefix(f.Message, wholeCluster+" is unreachable"); ok {
+		named.Message = who + " is unreachable" + rest
+	}
+	return &named
 }
 
 // ofKafka converts a Kafka error to an Error with a matching HTTP status.
@@ -196,17 +213,16 @@ func OfPartition(topic string, partition int32, err error) error {
 		return NeedOnTopic("READ", topic)
 	}
 
-	f, _ := Explain(err)
-	if f.NamesACL {
-		return f
+	named := ExplainFrom("The leader", err)
+	if named.NamesACL {
+		return named
 	}
 
-	named := *f
-	named.Message = fmt.Sprintf("Partition %d of %s: %s", partition, wording.Clip(topic, 249), f.Message)
+	named.Message = fmt.Sprintf("Partition %d of %s: %s", partition, wording.Clip(topic, 249), named.Message)
 	if whileReading {
 		named.Message += fmt.Sprintf(" Reading stopped at offset %d.", read.Offset)
 	}
-	return &named
+	return named
 }
 
 // Problem describes an error for the user.

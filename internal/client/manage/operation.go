@@ -97,7 +97,8 @@ func (op *Operation) Explain(err error, topic, group string) (*failure.Error, fa
 	problem := explained.Problem()
 	if !expected {
 		problem.ID = fmt.Sprintf("%012x", rand.Uint64N(1<<48))
-		op.Log.Error("Console request failed", "id", problem.ID, "route", op.Target.Name, "err", err)
+		problem.Message += " The server log has its cause under the ID " + problem.ID + "."
+		op.Log.Error("Console request failed", "id", problem.ID, "route", op.Target.Name, "err", explained.Cause)
 	}
 	return explained, problem
 }

@@ -64,8 +64,7 @@ func NewPartition(topic *clusterinfo.Topic, number int32, ends *sampler.Ends, di
 	case partition.Leader < 0:
 		view.Problem = "The partition has no leader and is unavailable for reads and writes."
 	case offsets.Err != nil:
-		f, _ := failure.Explain(offsets.Err)
-		view.Problem = f.Message
+		view.Problem = failure.ExplainFrom("The leader", offsets.Err).Message
 	}
 
 	for _, id := range partition.Replicas {

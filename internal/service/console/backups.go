@@ -62,16 +62,13 @@ func checkPlainName(field, name string) error {
 
 // adminError converts a rejection by the Admin API to a Kafka error with the broker's message, which names any missing ACL.
 func adminError(err error) error {
-	rejected, ok := errors.AsType[*wire.Error](err)
-	if !ok {
+	if !errors.As(err, new(*wire.Error)) {
 		return err
 	}
 
-	err = failure.OfBroker(int16(rejected.Code), &rejected.Message)
-	if f, ok := errors.AsType[*failure.Error](err); ok {
-		f.NamesACL = true
-	}
-	return err
+	f, _ := failure.Explain(err)
+	f.NamesACL = true
+	return f
 }
 
 func callAdmin[T any](ctx context.Context, cluster *cluster, broker int32, operation string, arguments any) (*T, error) {

@@ -27,22 +27,13 @@ func (t *routeTable) balancing() {
 
 func (k *cluster) balancer() adminapi.Balancer { return adminapi.Balancer{Kafka: k.Client} }
 
-// rejectionError converts a rejection by the Admin API to a Kafka error with the broker's message. Unlike adminError, it does not
-// mark the message as naming the missing ACL.
-func rejectionError(err error) error {
-	if rejected := (*wire.Error)(nil); errors.As(err, &rejected) {
-		return failure.OfBroker(int16(rejected.Code), &rejected.Message)
-	}
-	return err
-}
-
 func (c *call) balancing() (view.Balancing, error) {
 	cluster := c.cluster
 	status, err := cluster.balancer().Status(c)
 	if errors.Is(err, wire.UnsupportedVersion) {
 		return view.Balancing{Unsupported: err.Error()}, nil
 	} else if err != nil {
-		return view.Balancing{}, rejectionError(err)
+		return view.Balancing{}, err
 	}
 
 	result := view.Balancing{
@@ -135,7 +126,7 @@ func (c *call) planBalancing(in view.BalancingQuery) (view.BalancingPlan, error)
 	opts := adminapi.PlanOptions{Kind: kind, Targets: in.Brokers, Throttle: int64(in.Throttle), Force: in.Force}
 	plan, err := cluster.balancer().Plan(c, opts)
 	if err != nil {
-		return view.BalancingPlan{}, rejectionError(err)
+		return view.BalancingPlan{}, err
 	}
 
 	result := view.BalancingPlan{
@@ -176,7 +167,7 @@ func (c *call) startBalancing(in view.StartBalancing) (jsontype.Done, error) {
 
 	status, err := cluster.balancer().Start(c, in.Plan)
 	if err != nil {
-		return jsontype.Done{}, rejectionError(err)
+		return jsontype.Done{}, err
 	}
 
 	// A plan that has not started a job is reported by the modes that the brokers now have.
@@ -226,7 +217,7 @@ func (c *call) changeBalancing(in view.ChangeBalancing) (jsontype.Done, error) {
 
 	switch {
 	case err != nil:
-		return jsontype.Done{}, rejectionError(err)
+		return jsontype.Done{}, err
 	case status.Job == nil:
 		return jsontype.Done{}, failure.NotFound("No operation is running.")
 	case in.Cancel:

@@ -82,8 +82,7 @@ func (k *cluster) brokerRows(meta *clusterinfo.Metadata) []view.BrokerRow {
 func addDirs(row *view.BrokerRow, b sampler.BrokerDirs) {
 	row.LogDirs = len(b.Dirs)
 	if b.Err != nil && !failure.Hidden(b.Err) {
-		f, _ := failure.Explain(b.Err)
-		row.Problem = f.Message
+		row.Problem = failure.ExplainFrom("The broker", b.Err).Message
 	}
 
 	for _, dir := range b.Dirs {

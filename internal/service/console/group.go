@@ -154,8 +154,7 @@ func (c *call) queue(query view.QueueQuery) (view.Queue, error) {
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
 		result.Problem = "You need CLUSTER_ACTION on the cluster to see released records."
 	} else if err != nil {
-		f, _ := failure.Explain(err)
-		result.Problem = "Failed to count released records: " + f.Message
+		result.Problem = "Failed to count released records: " + failure.ExplainFrom("A coordinator", err).Message
 	}
 
 	for _, p := range partitions {

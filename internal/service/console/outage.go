@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 	"time"
@@ -54,6 +55,9 @@ func (c *call) serveUnlessOutage() error {
 	err = c.withOutage(c.route.serve(c))
 	if err == nil || ctx.Err() != nil {
 		return err
+	}
+	if id, notOne := c.brokerID(); notOne == nil {
+		err = failure.ExplainFrom(fmt.Sprint("Broker ", id), err)
 	}
 	return cluster.nameOutage(ctx, err)
 }

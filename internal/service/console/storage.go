@@ -54,7 +54,7 @@ func (c *call) storage(query view.StorageQuery) (result view.Storage, err error)
 	for i, b := range meta.Brokers {
 		switch s, err := statuses[i], errs[i]; {
 		case errors.Is(err, wire.ClusterAuthorizationFailed):
-			return view.Storage{}, rejectionError(err)
+			return view.Storage{}, err
 		case err != nil:
 			result.Brokers = append(result.Brokers, view.StorageBroker{ID: b.ID, Unreachable: err.Error()})
 		default:

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -22,7 +21,6 @@ import (
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
-	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
@@ -161,11 +159,8 @@ func (c *call) clientSeries(query view.ClientSeriesQuery) (view.ClientSeries, er
 
 	result, err := adminapi.Call[adminapi.TelemetrySeries](c, c.cluster.Client.Broker(int(query.Broker)), adminapi.TelemetrySeriesOperation,
 		adminapi.TelemetryInstance{Principal: query.Principal, Address: query.Address, InstanceID: query.InstanceID})
-	if rejected := (*wire.Error)(nil); errors.As(err, &rejected) {
-		err = failure.OfBroker(int16(rejected.Code), &rejected.Message)
-	}
 	if err != nil {
-		return view.ClientSeries{}, err
+		return view.ClientSeries{}, failure.ExplainFrom(fmt.Sprint("Broker ", query.Broker), err)
 	}
 
 	var v view.ClientSeries

@@ -44,8 +44,7 @@ func (c *call) listTransactions(query view.TransactionQuery) (view.TransactionPa
 
 	page := view.TransactionPage{Total: len(all), AsOf: jsontype.Millis(snapshot.At.UnixMilli())}
 	if missing != nil {
-		f, _ := failure.Explain(missing)
-		page.Problem = "Some transactions may be missing: " + f.Message
+		page.Problem = "Some transactions may be missing: " + failure.ExplainFrom("A broker", missing).Message
 	}
 
 	rows := matchingTransactions(all, query)

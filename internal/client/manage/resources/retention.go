@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
@@ -103,8 +104,17 @@ func (a Admin) brokerConfigs(ctx context.Context, name string) ([]Configs, error
 
 // anyBrokerConfigs returns the effective configs of one live broker, or nil if they cannot be read.
 func (a Admin) anyBrokerConfigs(ctx context.Context) map[string]string {
-	if brokers, _ := a.brokerConfigs(ctx, ""); len(brokers) > 0 {
-		return brokers[0].Effective
+	resp, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}).RequestWith(ctx, a)
+	if err != nil {
+		return nil
+	}
+
+	// A broker that has crashed stays in the metadata until it is fenced.
+	for _, b := range resp.Brokers {
+		id := strconv.Itoa(int(b.NodeID))
+		if all, err := a.Configs(ctx, kmsg.ConfigResourceTypeBroker, id); err == nil || failure.Denied(err) {
+			return all[id].Effective
+		}
 	}
 	return nil
 }
