@@ -123,9 +123,9 @@ func (c *consoleConsumer) run(opts *consumerOptions) int {
 }
 
 // outputClosed flushes the output and reports whether the reader has closed it.
-func (c *consoleConsumer) outputClosed() bool {
-	if err := c.env.Flush(); err != nil {
-		c.env.Errln("Unable to write to standard out, closing consumer.")
+func outputClosed(env *process.Env) bool {
+	if err := env.Flush(); err != nil {
+		env.Errln("Unable to write to standard out, closing consumer.")
 		return true
 	}
 	return false

@@ -203,19 +203,23 @@ func (c *consoleConsumer) consume(opts *consumerOptions) (int, error) {
 			idleSince = c.env.Now()
 		}
 
-		for _, r := range records {
-			count++
-			c.positions.advance(r)
-			if err := c.print(r); err != nil {
-				return count, err
-			}
-			if int64(count) == limit {
+		for i, r := range records {
+			if err = c.print(r); err != nil || int64(count+i+1) == limit {
+				records = records[:i+1]
 				break
 			}
 		}
 
-		if c.outputClosed() {
-			return count, nil
+		// The output is buffered, so a record can be committed only after a flush. As in Kafka, that includes one that could not be formatted.
+		if outputClosed(c.env) {
+			return count, err
+		}
+		for _, r := range records {
+			c.positions.advance(r)
+		}
+		count += len(records)
+		if err != nil {
+			return count, err
 		}
 
 		if now := c.env.Now(); c.autoCommits() && now.Sub(lastCommit) >= c.conf.commitInterval {

@@ -183,19 +183,27 @@ func (c *consoleShareConsumer) consume(opts *shareConsumerOptions) (int64, error
 		if limit != noMessageLimit && count+int64(len(records)) >= limit {
 			c.client.PauseFetchTopics(c.topic) // otherwise released records could be redelivered to this consumer immediately
 		}
+		var printed []*kgo.Record
 		for _, r := range records {
 			count++
-			if err := c.print(r); err != nil {
-				return count, err
+			if err = c.print(r); err != nil {
+				break
 			}
+			printed = append(printed, r)
 			if count == limit {
 				break
 			}
 		}
 
-		if err := c.env.Flush(); err != nil {
-			c.env.Errln("Unable to write to standard out, closing consumer.")
-			return count, nil
+		// The output is buffered, so a record can be acknowledged only after a flush.
+		if outputClosed(c.env) {
+			return count - int64(len(printed)), err
+		}
+		for _, r := range printed {
+			c.client.MarkAcks(c.ackType, r) // a record that print has rejected stays so
+		}
+		if err != nil {
+			return count, err
 		}
 	}
 }
@@ -226,16 +234,11 @@ func (c *consoleShareConsumer) poll() ([]*kgo.Record, error) {
 	}
 }
 
-// print prints a record and acknowledges it. On an error, the record is released and the tool exits, unless
+// print prints a record. On an error, the record is released and the tool exits, unless
 // --reject-message-on-error is set.
 func (c *consoleShareConsumer) print(r *kgo.Record) error {
 	err := c.formatter.write(c.env.RawStdout(), r)
-	if err == nil {
-		c.client.MarkAcks(c.ackType, r)
-		return nil
-	}
-
-	if !c.rejectOnError {
+	if err == nil || !c.rejectOnError {
 		return err
 	}
 	c.env.LogException("ERROR", "Error processing message, rejecting this message: ", shareConsumerLogger, err)
