@@ -87,6 +87,9 @@ func (t *applicationReset) run(env *process.Env) (err error) {
 	if err := t.resetOffsets(); err != nil {
 		return err
 	}
+	if t.skippedTopics && !t.set.Has(t.dryRun) {
+		return illegalState("No internal topics were deleted, because some of the given topics do not exist.")
+	}
 	return t.deleteInternalTopics()
 }
 
@@ -185,8 +188,8 @@ func (t *applicationReset) requireNoStreamsMembers() error {
 }
 
 // deleteInternalTopics deletes the topics that are named like the application's internal topics, except those given as input or
-// intermediate topics. --internal-topics selects a subset of them.
-func (t *applicationReset) deleteInternalTopics() error {
+// intermediate topics. --internal-topics selects a subset of them, and can include those that would be spared.
+func (t *applicationReset) deleteInternalTopics() (err error) {
 	userTopics := slices.Concat(t.topics(t.input), t.topics(t.intermediate))
 	all := slices.Clone(t.existing)
 	java.InHashOrder(all) // the order in which Kafka's tool prints them
@@ -201,6 +204,8 @@ func (t *applicationReset) deleteInternalTopics() error {
 				"all internal topics. Do a dry run without the --internal-topics option to see the list of all internal topics that can be deleted.")
 		}
 		kind, topics = "specified", specified
+	} else if topics, err = t.spareOtherApplications(topics); err != nil {
+		return err
 	}
 
 	t.Env.Outf("Deleting %s internal topics [%s]\n", kind, strings.Join(topics, ", "))
@@ -223,4 +228,25 @@ func (t *applicationReset) deleteInternalTopics() error {
 
 	t.Env.Outln("Done.")
 	return nil
+}
+
+// spareOtherApplications reports and removes the topics that may belong to a group with a longer ID, such as those of orders-eu when
+// orders is reset. Kafka's tool deletes them.
+func (t *applicationReset) spareOtherApplications(topics []string) ([]string, error) {
+	groups, err := t.ListGroups()
+	if err != nil {
+		return nil, java.ExecutionFailed(err)
+	}
+
+	return slices.DeleteFunc(topics, func(topic string) bool {
+		for _, group := range groups {
+			// The name of a store or an operator comes before the suffix, so orders-eu-changelog cannot belong to orders-eu.
+			rest, ok := strings.CutPrefix(topic, group.ID+"-")
+			if ok && len(group.ID) > len(t.group) && strings.Contains(rest, "-") {
+				t.Env.Outf("Keeping topic %s, which may belong to the application %s. To delete it, use --internal-topics.\n", topic, group.ID)
+				return true
+			}
+		}
+		return false
+	}), nil
 }

@@ -53,7 +53,7 @@ func (t *streamsGroupsTool) resetOffsets() error {
 }
 
 // resetGroup computes a group's new offsets. With --execute, it commits them and then deletes the selected internal
-// topics, even if there were no offsets to commit. It changes nothing if the group has members.
+// topics, even if there were no offsets to commit. It changes nothing if the group has members or lacks a given input topic.
 func (t *streamsGroupsTool) resetGroup(group string) (map[clusterinfo.TopicPartition]int64, error) {
 	described, err := describeStreamsGroup(t.Client, group, false)
 	exists := err == nil
@@ -82,7 +82,8 @@ func (t *streamsGroupsTool) resetGroup(group string) (map[clusterinfo.TopicParti
 	if err := commitOffsets(t.Client, group, offsets); err != nil {
 		return nil, err
 	}
-	if exists {
+	topicsRefused := t.set.Has(t.topic) && len(partitions) == 0 // see selectedPartitions
+	if exists && !topicsRefused {
 		t.deleteTopicsAfterReset(group)
 	}
 	return offsets, nil
