@@ -69,6 +69,21 @@ func TestListIncludesFieldsAndSearchMatch(t *testing.T) {
 	}
 }
 
+func TestListShowsAnEscapedMatch(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.topic("t", 1)
+	f.fill("t", 1, 1, func(int) string { return `{"city":"K\u00f6ln"}` })
+
+	found := f.scan("t", records.MessageQuery{Search: "köln"}).Messages
+	if len(found) != 1 {
+		t.Fatalf("found %d records, want 1", len(found))
+	}
+	if got, want := found[0].Value.Hit, `{"city":"Köln"}`; got != want {
+		t.Errorf("got the excerpt %q, want %q", got, want)
+	}
+}
+
 func TestExport(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -125,9 +125,8 @@ func (p *Plan) Message(record *kgo.Record) Message {
 	message := MessageOf(decoded, PreviewBytes)
 
 	if p.Query.Search != "" {
-		lower := strings.ToLower(p.Query.Search)
-		message.Key.Hit = excerpt(decoded.Key.Text, lower, message.Key)
-		message.Value.Hit = excerpt(decoded.Value.Text, lower, message.Value)
+		message.Key.Hit = excerpt(decoded.Key.Text, p.Query.Search, message.Key)
+		message.Value.Hit = excerpt(decoded.Value.Text, p.Query.Search, message.Value)
 	}
 
 	if len(p.fields) == 0 {
@@ -146,21 +145,21 @@ func (p *Plan) Message(record *kgo.Record) Message {
 	return message
 }
 
-// excerpt returns an excerpt of b around the first match of lower. It returns "" if there is no match or the match
+// excerpt returns an excerpt of b around the first match of search. It returns "" if there is no match or the match
 // is already visible in shown.
-func excerpt(b []byte, lower string, shown Payload) string {
+func excerpt(b []byte, search string, shown Payload) string {
 	const before, after = 40, 120
-	visible := cmp.Or(shown.Text, shown.Data)
-	if shown.Format == KindBinary || len(visible) == len(b) {
+	visible := strings.ToLower(cmp.Or(shown.Text, shown.Data))
+	if shown.Format == KindBinary || strings.Contains(visible, strings.ToLower(search)) {
 		return ""
 	}
 
-	i := filter.IndexFold(b, lower)
-	if i < 0 || i+len(lower) <= len(visible) {
+	form, i := filter.Find(b, search)
+	if i < 0 {
 		return ""
 	}
-	start, end := max(0, i-before), min(len(b), i+len(lower)+after)
-	return strings.ToValidUTF8(string(b[start:end]), "")
+	end := min(len(form), i+len(search)+after)
+	return strings.ToValidUTF8(string(form[min(max(0, i-before), end):end]), "")
 }
 
 // CompileFilter combines a filter and a search text into one program, which is nil if there is neither.

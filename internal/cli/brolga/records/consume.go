@@ -71,6 +71,10 @@ func newReader(c action.Call, topic string, selection records.Selection) (*recor
 		return nil, err
 	}
 
+	if filter.IsExpression(selection.Search) {
+		c.Warn("--search looks for this text as it is. If it is meant as a filter, use --filter.")
+	}
+
 	selection.Topic = topic
 	if selection.Warn == nil {
 		selection.Warn = c.Warn

@@ -277,3 +277,13 @@ func TestRedriveToFlag(t *testing.T) {
 	}
 	c.prints("consume work elsewhere --format %t:%k:%v%h{:%k};", "work:k:1:reason;")
 }
+
+func TestSearchThatLooksLikeAFilterWarns(t *testing.T) {
+	t.Parallel()
+	c := start(t, "logs")
+	c.run("produce logs", "value.total>5\n", 0, "")
+	if got := c.run("consume logs --search value.total>5", "", 0, "use --filter"); got != "value.total>5\n" {
+		t.Errorf("printed %q, want the record with that text", got)
+	}
+	c.run("consume logs --search total", "", 0, "^$")
+}

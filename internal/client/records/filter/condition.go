@@ -49,7 +49,7 @@ func satisfies(op string, a, b value) bool {
 
 	switch op {
 	case "contains":
-		return strings.Contains(a.text, b.text)
+		return contains(a.text, b.text)
 	case "startsWith":
 		return strings.HasPrefix(a.text, b.text)
 	case "endsWith":
@@ -66,6 +66,15 @@ func satisfies(op string, a, b value) bool {
 		return ok && c > 0
 	}
 	return ok && c >= 0
+}
+
+// contains reports whether text contains part, either as it is or without the escapes of its JSON strings.
+func contains(text, part string) bool {
+	if found := strings.Contains(text, part); found || !strings.Contains(text, `\`) {
+		return found
+	}
+	plain, _ := unescape([]byte(text))
+	return strings.Contains(string(plain), part)
 }
 
 func (n compareNode) String() string {

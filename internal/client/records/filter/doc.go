@@ -11,7 +11,7 @@
 // highest precedence, are || (or), && (and), ! (not), and the comparisons == != < <= > >= in contains startsWith
 // endsWith matches. The functions are has(path), size(x) and lower(x). A bare string is a case-insensitive search of
 // the key, value and headers. Numbers are compared exactly, and a numeric string equals the corresponding number. A
-// comparison with a missing field is false, except for == null and !=.
+// comparison with a missing field is false, except for == null and !=. Two times are compared as instants.
 //
 // Evaluation time is proportional to the length of the program and the size of the record: there are no loops or
 // variables, regular expressions use RE2, and nesting is limited in both the expression and the JSON. A program can

@@ -99,6 +99,90 @@ func TestMatch(t *testing.T) {
 	}
 }
 
+func matches(t *testing.T, expression string, r *filter.Record) bool {
+	t.Helper()
+	program, err := filter.Compile(expression)
+	if err != nil {
+		t.Fatalf("%s: %v", expression, err)
+	}
+	hit, err := program.Match(r)
+	if err != nil {
+		t.Fatalf("%s: %v", expression, err)
+	}
+	return hit
+}
+
+func TestTimesCompareAsTimes(t *testing.T) {
+	t.Parallel()
+	r := record()
+	r.Value = []byte(`{"at":"2026-05-04T12:00:00.5Z","java":"2026-05-04T14:00:00.500+0200","clock":"12:00:00.5Z","id":"2026-05-x"}`)
+	for expression, want := range map[string]bool{
+		`value.at > "2026-05-04T12:00:00Z"`:           true,
+		`value.at < "2026-05-04T12:00:00Z"`:           false,
+		`value.at < "2026-05-04T12:00:00.500000001Z"`: true,
+		`value.at == "2026-05-04T12:00:00.500Z"`:      true,
+		`value.at != "2026-05-04T12:00:00.500Z"`:      false,
+		`value.at in ["2026-05-04 14:00:00.5+02"]`:    true,
+		`value.at >= "2026-05-04T13:00+02:00"`:        true,
+		`value.at < "2026-05-04 13:00:00"`:            true,
+		`"2026-05-04" < value.at`:                     true,
+		`value.at == value.java`:                      true,
+		`value.at < timestamp`:                        true,
+		`value.clock > "12:00:00Z"`:                   true,
+		`value.at > "2026-05"`:                        true,
+		`value.at startsWith "2026-05-04"`:            true,
+		`value.id > "2026-05-04"`:                     true,
+		`value.at > 5`:                                false,
+	} {
+		if got := matches(t, expression, r); got != want {
+			t.Errorf("%s: got %t", expression, got)
+		}
+	}
+}
+
+func TestCommonNamesNeedNoBrackets(t *testing.T) {
+	t.Parallel()
+	r := &filter.Record{
+		Value: []byte(`{"order-id":7,"@type":"order","größe":2,"2fa":true,"नाम":1,"dc:title":{"#text":"x"}}`),
+		Headers: []filter.Header{
+			{Name: "trace-id", Value: []byte("abc")}, {Name: "__connect.errors.topic", Value: []byte("t")}, {Name: "a.b", Value: []byte(`{"c":1}`)},
+		},
+	}
+	for _, expression := range []string{
+		`headers.trace-id == "abc"`, `value.order-id>-1`, `value.@type == "order"`, `value.größe == 2`, `value.2fa`, `value.नाम == 1`,
+		`value.dc:title.#text == "x"`, `headers.__connect.errors.topic == "t"`, `headers.a.b.c == 1`, `not has(headers.a.c)`,
+	} {
+		if !matches(t, expression, r) {
+			t.Errorf("%s does not match", expression)
+		}
+	}
+}
+
+func TestExpressionsAreToldFromText(t *testing.T) {
+	t.Parallel()
+	for _, input := range []string{
+		`key == "a"`, `headers.trace-id == "abc"`, `value.@type == "order"`, `value.größe == 2`, `headers["x y"] == "1"`, `value.paid`,
+		`!(partition in [1,2])`, `has(value.error)`, `"some text" && partition == 1`, `not "text"`, `100 < value.total`, `"a" == key`,
+		// Mistakes.
+		`key ==`, `key = "a"`, `value.a/b == 1`, `value.first name == "Ada"`, `value contains error`, `value.a startswith "x"`, `total > 290`,
+		`vaule.total>5`, `Value.total = 5`, `status == paid`, `keys == 1`, `name contains "x"`, `partition in (1, 2)`, `100 < value.`,
+		`"a" && `, `size(value`, `partition not in [1]`, `key == “a”`,
+	} {
+		if !filter.IsExpression(input) {
+			t.Errorf("%s is taken for text", input)
+		}
+	}
+	for _, input := range []string{
+		"", "order-4711", "key", "the key is lost", "value", "value in use", "has it", `{"id":5}`, `"id":5`, `"city": "Köln"`, `"quoted"`,
+		"topic of the day", "5 > 3", "42", "true", "not null", "(null)", "a=b", "dGVhcw==", `dGVhcw==","id"`, "<item>", "List<String>",
+		"Home > Garden", "ada@example.com", "keyboard.layout", "00 ff", "it's", "2026-05-04T12:00:00Z", "https://example.com/?key=1",
+	} {
+		if filter.IsExpression(input) {
+			t.Errorf("%s is taken for an expression", input)
+		}
+	}
+}
+
 func TestSyntaxErrors(t *testing.T) {
 	for expression, want := range map[string]struct {
 		pos  int
@@ -110,6 +194,8 @@ func TestSyntaxErrors(t *testing.T) {
 		`key == "x`:                 {7, "Missing closing quote"},
 		`foo == 1`:                  {0, `Unknown field "foo"`},
 		`value.`:                    {6, "Expected a name"},
+		`value.a.0 == 1`:            {8, "as in [0]"},
+		`timestamp > "12:00:00"`:    {12, "Invalid time"},
 		`value["x"`:                 {9, "Expected ]"},
 		`headers == 1`:              {0, "Specify a header name"},
 		`key`:                       {0, "is not a condition"},

@@ -50,6 +50,13 @@ func lex(src string) ([]token, error) {
 			}
 			tokens = append(tokens, t)
 			i += t.len
+		case isNamePart(c) && i > 0 && runes[i-1] == '.', isNameStart(c):
+			end := i + 1
+			for end < len(runes) && isNamePart(runes[end]) {
+				end++
+			}
+			tokens = append(tokens, token{tokName, string(runes[i:end]), i, end - i})
+			i = end
 		case isASCIIDigit(c) || (c == '-' && i+1 < len(runes) && isASCIIDigit(runes[i+1])):
 			t, err := lexNumber(runes, i)
 			if err != nil {
@@ -57,13 +64,6 @@ func lex(src string) ([]token, error) {
 			}
 			tokens = append(tokens, t)
 			i += t.len
-		case isNameStart(c):
-			end := i + 1
-			for end < len(runes) && (isNameStart(runes[end]) || unicode.IsDigit(runes[end])) {
-				end++
-			}
-			tokens = append(tokens, token{tokName, string(runes[i:end]), i, end - i})
-			i = end
 		default:
 			t, err := lexSymbol(runes, i)
 			if err != nil {
@@ -79,6 +79,11 @@ func lex(src string) ([]token, error) {
 func isASCIIDigit(c rune) bool { return c >= '0' && c <= '9' }
 
 func isNameStart(c rune) bool { return c == '_' || c == '$' || unicode.IsLetter(c) }
+
+// isNamePart reports whether c can continue a name, or start one after a dot. The language has no subtraction, so a hyphen is unambiguous.
+func isNamePart(c rune) bool {
+	return unicode.In(c, unicode.Letter, unicode.Digit, unicode.Mark) || strings.ContainsRune("_$-@#:", c)
+}
 
 func lexString(runes []rune, from int) (token, error) {
 	quote := runes[from]

@@ -41,7 +41,7 @@ func (f field) each(record *Record, fn func(value) bool) error {
 		fn(value{kind: numeric, num: number{whole: record.Offset}, text: strconv.FormatInt(record.Offset, 10)})
 		return nil
 	case "timestamp":
-		fn(value{kind: numeric, num: number{whole: record.Timestamp}, text: strconv.FormatInt(record.Timestamp, 10)})
+		fn(value{kind: numeric, num: number{whole: record.Timestamp}, text: strconv.FormatInt(record.Timestamp, 10), isTimestamp: true})
 		return nil
 	case "topic":
 		fn(value{kind: textual, text: record.Topic})
@@ -50,6 +50,8 @@ func (f field) each(record *Record, fn func(value) bool) error {
 
 	b, present := f.bytes(record)
 	switch {
+	case !present && len(f.path) > 0 && f.path[0].name != "": // the dot may be part of the header's name
+		return field{f.name, f.header + "." + f.path[0].name, f.path[1:]}.each(record, fn)
 	case f.name == "key" && record.KeyUndecoded, f.name == "value" && record.ValueUndecoded, !present && record.HeadersIncomplete:
 		return ErrUndecoded
 	case !present:

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/base/pattern"
 )
@@ -254,13 +253,9 @@ func (p *parser) parseTime(candidate, with operand, at token) (operand, error) {
 		return candidate, nil
 	}
 
-	for _, layout := range []string{
-		time.RFC3339Nano, "2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02T15:04", "2006-01-02 15:04", "2006-01-02",
-	} {
-		if t, err := time.ParseInLocation(layout, literal.text, time.UTC); err == nil {
-			literal.value = value{kind: numeric, num: number{whole: t.UnixMilli()}}
-			return literal, nil
-		}
+	if t, ok := asTime(&literal.value); ok && t.Year() > 0 {
+		literal.value = value{kind: numeric, num: number{whole: t.UnixMilli()}}
+		return literal, nil
 	}
 
 	if _, ok := parseNumber([]byte(literal.text)); ok {
@@ -397,8 +392,9 @@ func (p *parser) path(root token) (operand, error) {
 func (p *parser) step() (step, error) {
 	if p.next().text == "." {
 		tok := p.next()
-		if tok.kind != tokName {
-			return step{}, p.errorAt(tok, `Expected a name after the dot. Use brackets and quotes for other names, as in ["a b"].`)
+		// A number could be meant as an index or as a name, and the wrong guess would silently find nothing.
+		if tok.kind != tokName || isNumber([]byte(tok.text)) {
+			return step{}, p.errorAt(tok, `Expected a name after the dot. Use brackets for an index or another name, as in [0] or ["a b"].`)
 		}
 		return step{name: tok.text}, nil
 	}

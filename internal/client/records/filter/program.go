@@ -1,14 +1,6 @@
 package filter
 
-import (
-	"bytes"
-	"encoding/hex"
-	"errors"
-	"fmt"
-	"strings"
-
-	"github.com/brolga-io/brolga/internal/client/records/serde"
-)
+import "errors"
 
 // Record is the input of a filter. A nil key, value or header value is Kafka's null.
 type Record struct {
@@ -103,28 +95,6 @@ func (n notNode) test(r *Record) (bool, error) {
 
 func (n notNode) String() string { return "!" + n.a.String() }
 
-// anywhereNode searches the key, value and headers for a string.
-type anywhereNode struct {
-	text, lower string
-	binary      []byte // the bytes that text denotes if it has the form "00 ff"
-}
-
-// Anywhere returns a program that searches the key, value and headers for text, ignoring case.
-// A text of space-separated hex bytes also matches those bytes in binary data, which is displayed in hex.
-func Anywhere(text string) *Program {
-	n := anywhereNode{text: text, lower: strings.ToLower(text)}
-	if pairs := strings.Fields(text); len(pairs) > 1 {
-		if b, err := hex.DecodeString(strings.Join(pairs, "")); err == nil && len(b) == len(pairs) {
-			n.binary = b
-		}
-	}
-	return &Program{n}
-}
-
-func (n anywhereNode) occursIn(b []byte) bool {
-	return containsFold(b, n.lower) || (n.binary != nil && bytes.Contains(b, n.binary) && !serde.IsText(b))
-}
-
 // And returns a program that matches if both a and b match. A nil program matches everything.
 func And(a, b *Program) *Program {
 	switch {
@@ -134,65 +104,4 @@ func And(a, b *Program) *Program {
 		return a
 	}
 	return &Program{andNode{a.root, b.root}}
-}
-
-func (n anywhereNode) test(r *Record) (bool, error) {
-	if n.occursIn(r.Key) || n.occursIn(r.Value) {
-		return true, nil
-	}
-	for _, h := range r.Headers {
-		if containsFold([]byte(h.Name), n.lower) || n.occursIn(h.Value) {
-			return true, nil
-		}
-	}
-	if r.KeyUndecoded || r.ValueUndecoded || r.HeadersIncomplete {
-		return false, ErrUndecoded
-	}
-	return false, nil
-}
-
-func (n anywhereNode) String() string { return fmt.Sprintf("anywhere contains %q", n.text) }
-
-func containsFold(b []byte, lower string) bool { return IndexFold(b, lower) >= 0 }
-
-// IndexFold returns the index of the first case-insensitive match of lower in b, or -1. lower must be in lower case. An
-// ASCII search does not copy b. For other text the index is approximate, because case conversion can change the length.
-func IndexFold(b []byte, lower string) int {
-	if len(lower) == 0 {
-		return 0
-	}
-
-	ascii := true
-	for _, c := range []byte(lower) {
-		ascii = ascii && c < 0x80
-	}
-	if !ascii {
-		return bytes.Index(bytes.ToLower(b), []byte(lower))
-	}
-
-	first := lower[0]
-	upper := first
-	if first >= 'a' && first <= 'z' {
-		upper -= 'a' - 'A'
-	}
-
-	for i := 0; i+len(lower) <= len(b); i++ {
-		if (b[i] == first || b[i] == upper) && foldEqual(b[i:i+len(lower)], lower) {
-			return i
-		}
-	}
-	return -1
-}
-
-// foldEqual reports whether b in lower case equals lower, an ASCII string of the same length.
-func foldEqual(b []byte, lower string) bool {
-	for i, c := range b {
-		if c >= 'A' && c <= 'Z' {
-			c += 'a' - 'A'
-		}
-		if c != lower[i] {
-			return false
-		}
-	}
-	return true
 }

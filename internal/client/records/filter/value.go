@@ -18,10 +18,11 @@ const (
 
 // value is the value of an operand for one record.
 type value struct {
-	kind valueKind
-	bool bool
-	num  number
-	text string
+	kind        valueKind
+	bool        bool
+	isTimestamp bool // num is a time in milliseconds since 1970
+	num         number
+	text        string
 }
 
 // jsonValue parses a JSON value.
@@ -69,6 +70,10 @@ func (v value) asNumber() (number, bool) {
 
 // equal reports whether two values are equal. A number equals a string that represents the same number.
 func (v value) equal(w value) bool {
+	if order, ok := compareTimes(&v, &w); ok {
+		return order == 0
+	}
+
 	switch {
 	case v.isNull() || w.isNull():
 		return v.isNull() && w.isNull()
@@ -82,8 +87,12 @@ func (v value) equal(w value) bool {
 	return v.text == w.text
 }
 
-// compare orders numbers by value and strings lexicographically. It returns false if the values cannot be ordered.
+// compare orders times by instant, numbers by value and other strings lexicographically. It returns false if the values cannot be
+// ordered.
 func (v value) compare(w value) (int, bool) {
+	if order, ok := compareTimes(&v, &w); ok {
+		return order, true
+	}
 	if v.kind == numeric || w.kind == numeric {
 		a, ok := v.asNumber()
 		b, ok2 := w.asNumber()
