@@ -1470,6 +1470,8 @@ export interface Sample {
 }
 
 export interface FilterVerdict {
+  /** Whether a search box should take the input for a filter, valid or not, rather than for text. */
+  isFilter: boolean;
   /** Whether the filter is valid. */
   ok: boolean;
   problem?: string;
