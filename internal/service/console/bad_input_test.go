@@ -290,6 +290,19 @@ func TestFiltersCannotRunCode(t *testing.T) {
 	w.rejected("POST", "topics/t/messages/scan", records.MessageQuery{Filter: "exec(1)"}, 400, "INVALID_REQUEST")
 }
 
+func TestVerdictTellsFiltersFromText(t *testing.T) {
+	t.Parallel()
+	w := newTestEnv(t)
+	for input, want := range map[string]struct{ isFilter, ok bool }{
+		`headers.trace-id == "abc"`: {true, true}, `headers.trace-id = "abc"`: {true, false}, "trace-id": {false, false},
+	} {
+		v := get[view.FilterVerdict](w, "POST", "/api/v1/filters/check", view.FilterCheck{Filter: input})
+		if v.IsFilter != want.isFilter || v.OK != want.ok {
+			t.Errorf("%s: got %+v, want %+v", input, v, want)
+		}
+	}
+}
+
 // TestRequestCostIsLimited verifies that the cost of each request is bounded.
 func TestRequestCostIsLimited(t *testing.T) {
 	w := newTestEnv(t)

@@ -12,16 +12,17 @@ import (
 
 // checkFilter compiles a filter and, if the request includes a sample record, evaluates the filter against it.
 func (c *call) checkFilter(in view.FilterCheck) (view.FilterVerdict, error) {
+	isFilter := filter.IsExpression(in.Filter)
 	program, err := filter.Compile(in.Filter)
 	var invalid *filter.Error
 	if errors.As(err, &invalid) {
-		return view.FilterVerdict{Problem: invalid.Text, Position: invalid.Pos, Length: invalid.Len}, nil
+		return view.FilterVerdict{Problem: invalid.Text, Position: invalid.Pos, Length: invalid.Len, IsFilter: isFilter}, nil
 	}
 	if err != nil {
 		return view.FilterVerdict{}, err
 	}
 
-	result := view.FilterVerdict{OK: true, Meaning: program.String()}
+	result := view.FilterVerdict{OK: true, Meaning: program.String(), IsFilter: isFilter}
 	record, err := c.sampleRecord(in)
 	if err != nil || record == nil {
 		return result, err

@@ -69,6 +69,7 @@ type Sample struct {
 
 // FilterVerdict is the result of validating a filter.
 type FilterVerdict struct {
+	IsFilter bool   `json:"isFilter" doc:"Whether a search box should take the input for a filter, valid or not, rather than for text."`
 	OK       bool   `json:"ok" doc:"Whether the filter is valid."`
 	Problem  string `json:"problem,omitempty"`
 	Position int    `json:"position" doc:"Position of the error, in characters."`

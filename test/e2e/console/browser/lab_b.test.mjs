@@ -103,6 +103,11 @@ test("search and filter run on the server", { timeout: 180_000 }, async (t) => {
     await page.getByText(/^0 found/).waitFor();
     await box.fill('key == "my key" && partition >= 0');
     await page.getByText(/^10 found/).waitFor();
+    await box.fill('headers.trace-id = "abc"');
+    await page.getByRole("alert").getByText("Use == instead of =").waitFor();
+    await box.fill('headers.trace-id == "abc"');
+    await page.getByText(/^0 found/).waitFor();
+    assert.equal(new URL(page.url()).searchParams.get("filter"), 'headers.trace-id == "abc"');
     await box.fill("keyed");
     await page.getByText("Case-insensitive search in key, value and headers").waitFor();
     await page.getByText(/^10 found/).waitFor();

@@ -5,9 +5,9 @@ const examples: [string, string][] = [
   ["value.user.id == 9007199254740993", "a field of a JSON value; numbers are compared exactly"],
   ["value.items[0].price > 9.99", "array indexes start at 0"],
   ['value contains "error"', "substring match; use matches for a regular expression"],
-  ['headers.trace == "x"', "a header, by name"],
+  ['headers.trace-id == "x"', "a header, by name"],
   ["partition in [1,2] && offset >= 100", "partition and offset"],
-  ['timestamp > "2026-11-23T10:00:00Z"', "record timestamp"],
+  ['timestamp > "2026-11-23T10:00:00Z"', "record timestamp; a field with a time is compared in the same way"],
   ["has(value.error) || size(value) > 1000", "logical operators: and, or, not, or &&, ||, !"],
 ];
 

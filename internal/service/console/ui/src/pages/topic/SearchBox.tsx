@@ -1,10 +1,12 @@
 import { useEffect, useEffectEvent, useId, useState } from "react";
 import { post } from "../../api/client.ts";
 import type { FilterVerdict } from "../../api/types.ts";
+import { useDebounced } from "../../lib/debounce.ts";
+import { useLoad } from "../../lib/load.ts";
 import { Note } from "../../parts/Status.tsx";
 import { FilterHelp } from "./FilterHelp.tsx";
-import { looksLikeFilter, suggestFilter } from "./looksLikeFilter.ts";
 import css from "./Messages.module.css";
+import { suggestFilter } from "./suggestFilter.ts";
 
 interface Props {
   q: string;
@@ -12,52 +14,45 @@ interface Props {
   onSet: (search: { q: string | null; filter: string | null }) => void;
 }
 
-/** The debounce delay before a search starts automatically. */
-const debounceMs = 500;
+/** The delay between the server's verdict and the automatic start of a search. */
+const debounceMs = 350;
 
 /** A search box that accepts text or a filter expression, and shows how the input was interpreted. */
 export function SearchBox({ q, filter, onSet }: Props) {
   const value = filter || q;
   const [text, setText] = useState(value);
-  const [plain, setPlain] = useState(filter === ""); // search as text even if it looks like a filter
-  const [verdict, setVerdict] = useState<FilterVerdict & { of: string }>();
+  const [entered, setEntered] = useState<string>(); // the text for which Enter was pressed
   const id = useId();
-
-  const isExpression = text !== "" && looksLikeFilter(text) && !(plain && text === q);
-  const suggestion = suggestFilter(text);
-  const currentVerdict = verdict?.of === text ? verdict : undefined;
 
   useEffect(() => setText(value), [value]); // the URL can also change by other means, such as a saved search
 
-  // The server checks an expression while it is typed, and only a valid one starts a search.
-  useEffect(() => {
-    if (!isExpression) return;
-    const stop = new AbortController();
-    const timer = setTimeout(() => {
-      post<FilterVerdict>("/filters/check", { filter: text }, {}, stop.signal).then(
-        (v) => setVerdict({ ...v, of: text }),
-        () => undefined,
-      );
-    }, 150);
-    return () => {
-      clearTimeout(timer);
-      stop.abort();
-    };
-  }, [text, isExpression]);
+  // The server decides whether the input is text or a filter, so no search starts without its verdict.
+  const typed = useDebounced(text, 150);
+  const check = useLoad(typed, async (signal) =>
+    typed ? post<FilterVerdict>("/filters/check", { filter: typed }, {}, signal) : undefined,
+  );
+  const verdict = typed === text ? check.data : undefined;
+  const isExpression = text !== "" && (text === value ? filter !== "" : Boolean(verdict?.isFilter));
+  const suggestion = verdict?.isFilter && !verdict.ok && suggestFilter(text);
 
-  const search = (asText = !isExpression) => {
-    setPlain(asText);
-    if (asText) onSet({ q: text || null, filter: null });
-    else if (currentVerdict?.ok) onSet({ q: null, filter: text });
-  };
+  const searchAsText = () => onSet({ q: text || null, filter: null });
+  const search = useEffectEvent(() => {
+    setEntered(undefined);
+    if (isExpression) onSet({ q: null, filter: text });
+    else searchAsText();
+  });
 
-  const searchAfterPause = useEffectEvent(() => search());
-  const ready = text !== value && (!isExpression || currentVerdict?.ok);
+  const ready = text !== value && (text === "" || (verdict !== undefined && (verdict.ok || !verdict.isFilter)));
   useEffect(() => {
     if (!ready) return;
-    const timer = setTimeout(() => searchAfterPause(), debounceMs);
+    const timer = setTimeout(() => search(), entered === text ? 0 : debounceMs);
     return () => clearTimeout(timer);
-  }, [ready, text]);
+  }, [ready, text, entered]);
+
+  const enter = () => {
+    setEntered(text);
+    if (check.error) check.reload();
+  };
 
   return (
     <>
@@ -71,30 +66,38 @@ export function SearchBox({ q, filter, onSet }: Props) {
         placeholder="Text, or value.amount > 100"
         value={text}
         onChange={(e) => setText(e.target.value)}
-        onKeyDown={(e) => e.key === "Enter" && search()}
+        onKeyDown={(e) => e.key === "Enter" && enter()}
       />
       <div id={id} className={text ? css.taken : "sr"}>
-        {text && !isExpression && <span className="muted">Case-insensitive search in key, value and headers</span>}
+        {check.error && <Note level="bad">{check.error.message}</Note>}
+        {verdict && !isExpression && <span className="muted">Case-insensitive search in key, value and headers</span>}
         {suggestion && (
           <button type="button" className="btn small" onClick={() => setText(suggestion)}>
             Did you mean {suggestion}?
           </button>
         )}
-        {isExpression && currentVerdict?.ok && (
+        {isExpression && verdict?.ok && (
           <span className="muted">
-            Expression: <code>{currentVerdict.meaning}</code>
+            Expression: <code>{verdict.meaning}</code>
           </span>
         )}
-        {isExpression && currentVerdict && !currentVerdict.ok && (
+        {isExpression && verdict && !verdict.ok && (
           <Note level="bad">
-            {currentVerdict.problem}{" "}
+            {verdict.problem}{" "}
             <code>
-              {text.slice(0, currentVerdict.position)}▸{text.slice(currentVerdict.position)}
-            </code>{" "}
-            <button type="button" className="btn small" onClick={() => search(true)}>
-              Search as text
-            </button>
+              {text.slice(0, verdict.position)}▸{text.slice(verdict.position)}
+            </code>
           </Note>
+        )}
+        {isExpression && (
+          <button type="button" className="btn small" onClick={searchAsText}>
+            Search as text
+          </button>
+        )}
+        {verdict?.isFilter && verdict.ok && !isExpression && (
+          <button type="button" className="btn small" onClick={() => onSet({ q: null, filter: text })}>
+            Use as a filter
+          </button>
         )}
         {isExpression && <FilterHelp />}
       </div>
