@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/schema/avro"
 	"github.com/brolga-io/brolga/internal/client/schema/column"
 	"github.com/brolga-io/brolga/internal/client/schema/jsonschema"
+	"github.com/brolga-io/brolga/internal/client/schema/jsontree"
 	"github.com/brolga-io/brolga/internal/client/schema/limit"
 	"github.com/brolga-io/brolga/internal/client/schema/protobuf"
 	"github.com/brolga-io/brolga/internal/client/schema/rows"
@@ -254,8 +255,17 @@ func checkSize(record []byte) error {
 	return nil
 }
 
+// checkInput checks JSON that is to become a payload.
+func checkInput(json []byte) error {
+	if _, rest, found := bytes.Cut(json, []byte(`"`+jsontree.Marker)); found {
+		return fmt.Errorf("a value that could not be decoded has been replaced with a marker: \"%s%.80s", jsontree.Marker, rest)
+	}
+	return checkSize(json)
+}
+
 // Decode converts a payload, without the framing of the wire format, to one line of JSON as Confluent's console
-// consumers print it. Avro unions are tagged with their type, as in {"string":"a"}.
+// consumers print it. Avro unions are tagged with their type, as in {"string":"a"}. A value that JSON cannot
+// represent becomes a string that starts with jsontree.Marker, which Encode refuses.
 func (s *Schema) Decode(payload []byte, message []int) (_ []byte, err error) {
 	defer finish(&err)
 	if err := checkSize(payload); err != nil {
@@ -264,14 +274,25 @@ func (s *Schema) Decode(payload []byte, message []int) (_ []byte, err error) {
 	return s.format.Decode(payload, message, false)
 }
 
-// DecodePlain is like Decode, but for display and search. Avro unions are not tagged, decimals are numbers, and dates
-// and times are in ISO 8601 notation. Protobuf fields have their declared names and are present even if they are zero.
+// DecodePlain is like Decode, but for display and search. An Avro union is tagged only if its value does not identify the branch,
+// decimals are numbers, and dates and times are in ISO 8601 notation. Protobuf fields have their declared names and are present even
+// if they are zero.
 func (s *Schema) DecodePlain(payload []byte, message []int) (_ []byte, err error) {
 	defer finish(&err)
 	if err := checkSize(payload); err != nil {
 		return nil, err
 	}
 	return s.format.Decode(payload, message, true)
+}
+
+// DecodeSearchable is DecodePlain. If the text has tags of Avro unions, it also returns it without them.
+func (s *Schema) DecodeSearchable(payload []byte, message []int) (text, untagged []byte, err error) {
+	defer finish(&err)
+	if format, isAvro := s.format.(*avro.Schema); isAvro && checkSize(payload) == nil {
+		return format.DecodeSearchable(payload)
+	}
+	text, err = s.DecodePlain(payload, message)
+	return text, nil, err
 }
 
 // DecodeChecked is DecodePlain for a Protobuf schema and a payload that may be of another type. It fails if a field does not fit its
@@ -308,7 +329,7 @@ func (s *Schema) Rows(message []int) (_ *column.Decoder, err error) {
 // Encode validates JSON in the notation of Decode or DecodePlain and converts it to a payload. Errors name the field.
 func (s *Schema) Encode(json []byte, message []int) (_ []byte, err error) {
 	defer finish(&err)
-	if err := checkSize(json); err != nil {
+	if err := checkInput(json); err != nil {
 		return nil, err
 	}
 	return s.format.Encode(json, message)
@@ -336,7 +357,7 @@ func (s *Schema) EncodePlain(json []byte, message []int) (_ []byte, err error) {
 	}
 
 	defer finish(&err)
-	if err := checkSize(json); err != nil {
+	if err := checkInput(json); err != nil {
 		return nil, err
 	}
 	return format.EncodePlain(json)

@@ -135,18 +135,27 @@ func (in *input) each(typ *node, read func(key []byte) error) error {
 	}
 }
 
-// Decode converts a binary record to Avro's JSON encoding. If plain is set, unions are not wrapped in an object, and
-// decimals, UUIDs, dates and times are in their usual notation.
+// Decode converts a binary record to Avro's JSON encoding. If plain is set, a union has a tag only if EncodePlain needs one to
+// find the branch, and decimals, UUIDs, dates and times are in their usual notation.
 func (s *Schema) Decode(payload []byte, _ []int, plain bool) ([]byte, error) {
-	return s.decode(decoder{input: newInput(s.root, payload), plain: plain})
+	return s.decode(&decoder{input: newInput(s.root, payload), plain: plain, readable: plain})
+}
+
+// DecodeSearchable returns the plain notation and, if that has tags, the same without them.
+func (s *Schema) DecodeSearchable(payload []byte) (text, untagged []byte, err error) {
+	d := &decoder{input: newInput(s.root, payload), plain: true, readable: true}
+	if text, err = s.decode(d); err == nil && d.tagged {
+		untagged, err = s.decode(&decoder{input: newInput(s.root, payload), plain: true, readable: true, untagged: true})
+	}
+	return text, untagged, err
 }
 
 // DecodeEditable returns Avro's JSON encoding, which names the branches of unions, but with decimals as numbers for EncodePlain.
 func (s *Schema) DecodeEditable(payload []byte) ([]byte, error) {
-	return s.decode(decoder{input: newInput(s.root, payload), decimals: true})
+	return s.decode(&decoder{input: newInput(s.root, payload), readable: true})
 }
 
-func (s *Schema) decode(d decoder) ([]byte, error) {
+func (s *Schema) decode(d *decoder) ([]byte, error) {
 	if err := d.value(s.root); err != nil {
 		return nil, err
 	}
@@ -167,10 +176,12 @@ func (in *input) end() error {
 // decoder converts Avro's binary encoding to JSON.
 type decoder struct {
 	input
+	tagger
 	plain    bool // see Schema.Decode
-	decimals bool // even if plain is not set, decimals are numbers
+	readable bool // all decimals are numbers, and invalid UTF-8 has a marker
 	exact    bool // even if plain is set, a union of several types names its branch
-	replaced bool // out has U+FFFD in place of invalid UTF-8; set only if exact is
+	untagged bool // no union names its branch
+	replaced bool // the record has invalid UTF-8
 	out      []byte
 
 	row      *rows.Builder // if set, accounts for the memory of out
@@ -189,6 +200,9 @@ func (d *decoder) value(typ *node) error {
 	case "union":
 		err = d.union(typ)
 	case "record":
+		if d.readable && typ.variableScale() && d.variableDecimal() {
+			break
+		}
 		d.out = append(d.out, '{')
 		for _, f := range typ.fields {
 			d.out = jsontree.AppendKey(d.out, f.name)
@@ -207,10 +221,7 @@ func (d *decoder) value(typ *node) error {
 	case "map":
 		d.out = append(d.out, '{')
 		err = d.each(typ, func(key []byte) error {
-			if d.exact && !utf8.Valid(key) {
-				d.replaced = true
-			}
-			d.out = jsontree.AppendKey(d.out, string(key))
+			d.out = jsontree.AppendKey(d.out, d.text(key))
 			return d.value(typ.element)
 		})
 		d.out = append(d.out, '}')
@@ -235,14 +246,48 @@ func (d *decoder) union(n *node) error {
 		return err
 	}
 
-	untagged := d.plain && (!d.exact || n.onlyBranch() != nil)
-	if untagged || branch.kind == "null" {
+	if d.untagged || branch.kind == "null" || (d.exact && n.onlyBranch() != nil) {
 		return d.value(branch)
 	}
-	d.out = jsontree.AppendKey(append(d.out, '{'), branch.label())
-	err = d.value(branch)
-	d.out = append(d.out, '}')
-	return err
+
+	if !d.plain || d.exact {
+		d.out = jsontree.AppendKey(append(d.out, '{'), branch.label())
+		err = d.value(branch)
+		d.out = append(d.out, '}')
+		return err
+	}
+
+	start := len(d.out)
+	if err := d.value(branch); err != nil {
+		return err
+	}
+	d.out = d.tag(d.out, start, n, branch)
+	return nil
+}
+
+// variableDecimal converts Debezium's record to a number. If it is too long for one, it reads nothing and returns false.
+func (d *decoder) variableDecimal() bool {
+	ahead := d.input
+	scale, err := ahead.long()
+	unscaled, _ := ahead.bytes() // empty after an error
+	if err != nil || len(unscaled) == 0 || len(unscaled) > maxDecimalSize || scale > maxScale || scale < -maxScale {
+		return false
+	}
+
+	d.input = ahead
+	d.out = append(d.out, rows.FormatDecimal(unscaled, int(scale))...)
+	return true
+}
+
+// text returns a string or the key of a map for AppendString.
+func (d *decoder) text(b []byte) string {
+	if !utf8.Valid(b) {
+		d.replaced = true
+		if d.readable {
+			return jsontree.MarkInvalidUTF8(string(b))
+		}
+	}
+	return string(b)
 }
 
 // leaf is value for a type that contains no others.
@@ -252,7 +297,7 @@ func (d *decoder) leaf(typ *node) error {
 		return err
 	}
 
-	if _, _, decimal := typ.decimal(); d.plain || (d.decimals && decimal) {
+	if _, _, decimal := typ.decimal(); d.plain || (d.readable && decimal) {
 		if text, ok := formatLogical(typ, number, b); ok {
 			d.out = append(d.out, text...)
 			return nil
@@ -273,10 +318,7 @@ func (d *decoder) leaf(typ *node) error {
 	case "double":
 		d.out = append(d.out, jsontree.JavaFloat(math.Float64frombits(binary.LittleEndian.Uint64(b)), 64)...)
 	case "string":
-		if d.exact && !utf8.Valid(b) {
-			d.replaced = true
-		}
-		d.out = jsontree.AppendString(d.out, string(b))
+		d.out = jsontree.AppendString(d.out, d.text(b))
 	default: // each byte becomes the code point with the same value
 		text := make([]rune, len(b))
 		for i, c := range b {

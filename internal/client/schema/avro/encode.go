@@ -14,6 +14,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/schema/jsontree"
 	"github.com/brolga-io/brolga/internal/client/schema/limit"
+	"github.com/brolga-io/brolga/internal/client/schema/rows"
 )
 
 // Encode converts JSON in either of Decode's notations to a binary record. Missing fields get their default values.
@@ -46,6 +47,9 @@ type encoder struct {
 	budget limit.Budget
 	plain  bool // see EncodePlain
 	strict bool // rejects 3.0 for an int or a long, which is how libraries that have only floating-point numbers write them
+
+	inDefault bool  // a default is always in Avro's encoding, and belongs to the first branch that can hold it
+	guessed   *node // the branch of the union that ended last, or nil if a tag named it
 }
 
 func (e *encoder) long(v int)     { e.out = binary.AppendVarint(e.out, int64(v)) }
@@ -75,7 +79,7 @@ func accepts(n *node, v *jsontree.Value) bool {
 	case "array":
 		return v.Kind == jsontree.Array
 	case "map", "record":
-		return v.Kind == jsontree.Object
+		return v.Kind == jsontree.Object || (v.Kind == jsontree.Number && n.variableScale())
 	}
 	return true // a union leaves the decision to its branches
 }
@@ -97,7 +101,10 @@ func (e *encoder) value(typ *node, value *jsontree.Value) error {
 	case "union":
 		return e.union(typ, value)
 	case "record":
-		return e.record(typ, value)
+		if value.Kind == jsontree.Object {
+			return e.record(typ, value)
+		}
+		e.variableDecimal(value.Text)
 	case "array", "map":
 		return e.collection(typ, value)
 	case "boolean":
@@ -162,7 +169,7 @@ func (e *encoder) integer(typ *node, value *jsontree.Value) error {
 func (e *encoder) binary(typ *node, value *jsontree.Value) error {
 	_, _, decimal := typ.decimal()
 	hasNumber := utf8.RuneCountInString(value.Text) <= maxDecimalSize // see formatLogical
-	if decimal && e.plain && value.Kind == jsontree.String && hasNumber {
+	if decimal && e.plain && !e.inDefault && value.Kind == jsontree.String && hasNumber {
 		return fmt.Errorf("expected a decimal, found %s; write the number without quotes", value.Describe())
 	}
 
@@ -214,6 +221,17 @@ func (e *encoder) collection(typ *node, value *jsontree.Value) error {
 	return nil
 }
 
+// variableDecimal encodes a number as Debezium's record of a scale and an unscaled value. Trailing zeros count for the scale.
+func (e *encoder) variableDecimal(number string) {
+	e.budget.Spend(10)
+	digits, exponent, _ := strings.Cut(strings.ToLower(number), "e")
+	_, fraction, _ := strings.Cut(digits, ".")
+	shift, _ := strconv.Atoi(exponent) // optional, and limited by jsontree like the digits
+	unscaled, _ := rows.Decimal{Precision: limit.NumberLength, Scale: len(fraction)}.Unscaled(digits, 0)
+	e.long(len(fraction) - shift)
+	e.bytes(string(unscaled))
+}
+
 func (e *encoder) record(record *node, object *jsontree.Value) error {
 	if !e.budget.Spend(len(object.Keys)) {
 		return e.budget.Err()
@@ -233,10 +251,10 @@ func (e *encoder) record(record *node, object *jsontree.Value) error {
 		if item == nil {
 			return limit.InField(f.name, errors.New("it is missing and has no default value"))
 		}
-		plain := e.plain
-		e.plain = plain && item != f.defaultValue // a default is always in Avro's encoding
+		inDefault := e.inDefault
+		e.inDefault = inDefault || item == f.defaultValue
 		err := e.value(f.typ, item)
-		e.plain = plain
+		e.inDefault = inDefault
 		if err != nil {
 			return limit.InField(f.name, err)
 		}
@@ -254,6 +272,22 @@ func (e *encoder) union(n *node, v *jsontree.Value) error {
 		return err
 	}
 	return e.branch(n, v)
+}
+
+// refuseRivals fails the encoding if v fits another record besides chosen. It stops the budget, because an enclosing union would
+// take an ordinary error as a reason to choose another branch.
+func (e *encoder) refuseRivals(chosen *node, later []*node, v *jsontree.Value) {
+	if chosen.kind != "record" || e.inDefault {
+		return
+	}
+
+	end := len(e.out)
+	for _, rival := range later {
+		if rival.kind == "record" && e.value(rival, v) == nil {
+			e.budget.Stop(fmt.Errorf("the value fits both %s and %s; name its type, as in {%[1]q:...}", chosen.name, rival.name))
+		}
+		e.out = e.out[:end]
+	}
 }
 
 // branch encodes v as a tagged union if it looks like one, and otherwise as the first branch that can hold it. If none
@@ -279,10 +313,9 @@ func (e *encoder) branch(union *node, v *jsontree.Value) error {
 		return err == nil
 	}
 
-	for i, branch := range union.branches {
-		_, short := splitName(branch.label())
-		tagged := len(v.Keys) == 1 && (v.Keys[0] == branch.label() || v.Keys[0] == short)
-		if tagged && try(i, v.Items[0]) {
+	if len(v.Keys) == 1 {
+		if i := union.branchNamed(v.Keys[0]); i >= 0 && try(i, v.Items[0]) {
+			e.guessed = nil
 			return nil
 		}
 	}
@@ -293,7 +326,9 @@ func (e *encoder) branch(union *node, v *jsontree.Value) error {
 			rounds := branch.kind == "double" || branch.kind == "float"
 			inPass := branch.kind == pass || (pass == "exact" && !rounds)
 			if inPass && e.budget.Err() == nil && accepts(branch, v) && try(i, v) {
-				return nil
+				e.refuseRivals(branch, union.branches[i+1:], v)
+				e.guessed = branch
+				return e.budget.Err()
 			}
 		}
 	}

@@ -23,6 +23,7 @@ func (s *Schema) Example([]int) []byte {
 }
 
 type generator struct {
+	tagger
 	out    []byte
 	active map[*node]bool // the enclosing records, which must not be entered again
 	budget limit.Budget
@@ -78,9 +79,11 @@ func (g *generator) value(typ *node) bool {
 // union prefers a branch other than null, because it shows the structure of the data. If brief is set, it prefers null.
 func (g *generator) union(n *node, brief bool) bool {
 	g.budget.Spend(len(n.branches) / 8)
+	start := len(g.out)
 	for _, null := range []bool{brief, !brief} {
 		for _, branch := range n.branches {
 			if (branch.kind == "null") == null && g.value(branch) {
+				g.out = g.tag(g.out, start, n, branch)
 				return true
 			}
 		}

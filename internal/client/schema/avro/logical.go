@@ -14,8 +14,8 @@ import (
 	"github.com/brolga-io/brolga/internal/client/schema/rows"
 )
 
-// maxDecimalSize is the size in bytes of the largest decimal that is converted to and from a number.
-const maxDecimalSize = 80
+// The size in bytes and the scale of the largest decimal that is converted to and from a number.
+const maxDecimalSize, maxScale = 80, limit.NumberLength / 2
 
 func (n *node) logicalType() string { return n.source.Get("logicalType").Str() }
 
@@ -38,7 +38,12 @@ func (n *node) decimal() (precision, scale int, ok bool) {
 	if precision > math.MaxInt32 || (n.kind == "fixed" && float64(precision) > math.Log10(2)*float64(8*n.size-1)) {
 		return 0, 0, false
 	}
-	return precision, scale, precision > 0 && scale >= 0 && scale <= min(precision, limit.NumberLength/2)
+	return precision, scale, precision > 0 && scale >= 0 && scale <= min(precision, maxScale)
+}
+
+// variableScale reports whether n is the record in which Debezium writes a decimal whose column declares no scale.
+func (n *node) variableScale() bool {
+	return n.name == rows.VariableScaleDecimal && len(n.fields) == 2 && n.fields[0].typ.kind == "int" && n.fields[1].typ.kind == "bytes"
 }
 
 func (n *node) binaryUUID() bool { return n.size == 16 && n.logicalType() == "uuid" }

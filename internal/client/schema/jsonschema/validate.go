@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	lib "github.com/santhosh-tekuri/jsonschema/v6"
 	"github.com/santhosh-tekuri/jsonschema/v6/kind"
@@ -21,7 +22,11 @@ import (
 
 // Decode returns a record without white space. It does not validate, so that invalid records can be inspected.
 func (s *Schema) Decode(payload []byte, _ []int, _ bool) ([]byte, error) {
-	tree, err := jsontree.Parse(string(payload))
+	parse := jsontree.Parse
+	if !utf8.Valid(payload) {
+		parse = jsontree.ParseExact // only the invalid strings get a marker
+	}
+	tree, err := parse(string(payload))
 	if err != nil {
 		return nil, err
 	}

@@ -19,6 +19,8 @@ func (s Style) Append(out []byte, v *Value) []byte {
 	switch {
 	case v.Kind == String:
 		return AppendString(out, v.Text)
+	case v.Kind == Invalid:
+		return AppendString(out, Marker+v.Text)
 	case v.Kind == Number && s.Number != nil:
 		return append(out, s.Number(v.Text)...)
 	case v.Kind == Array:

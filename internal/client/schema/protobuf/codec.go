@@ -40,6 +40,13 @@ func (s *Schema) DecodeChecked(payload []byte, index []int, plain, check bool) (
 	}
 
 	text, err := d.marshal(message, plain)
+	if err != nil && !errors.Is(err, limit.ErrExceeded) {
+		d.markOddValues(protoreflect.ValueOfMessage(message), nil)
+		text, err = d.marshal(message, plain)
+	}
+	if err == nil && plain && d.misnamed {
+		text, err = d.withPlainNames(text, descriptor)
+	}
 	if err != nil || len(d.unknown) == 0 {
 		return text, err
 	}
@@ -87,7 +94,8 @@ func (r anyResolver) FindMessageByURL(url string) (protoreflect.MessageType, err
 // decoder converts one record within the limits.
 type decoder struct {
 	scanner
-	nameBytes int // an estimate of the bytes that field and enum names add to the JSON
+	nameBytes int  // an estimate of the bytes that field and enum names add to the JSON
+	misnamed  bool // protojson does not give some field its plainName
 }
 
 // parse builds a message within the budget.
@@ -125,6 +133,7 @@ func (d *decoder) prepare(message protoreflect.Message) (err error) {
 	for i := range fields.Len() {
 		if field := fields.Get(i); !field.HasPresence() || message.Has(field) {
 			d.nameBytes += max(len(field.Name()), len(field.JSONName()))
+			d.misnamed = d.misnamed || plainName(field) != field.TextName()
 			if field.Enum() != nil {
 				d.nameBytes += len(field.Enum().Values().Get(0).Name())
 			}
@@ -201,8 +210,11 @@ func (d *decoder) prepareAny(message protoreflect.Message) error {
 	inner, err := d.unmarshal(typ.Descriptor(), data)
 	if err == nil {
 		data, err = proto.Marshal(inner)
-		message.Set(field, protoreflect.ValueOfBytes(data))
+	} else if !errors.Is(err, limit.ErrExceeded) {
+		// Only this Any is at fault. A truncated tag makes protojson fail on it, even if it would have accepted the value.
+		data, err = []byte{0x80}, nil
 	}
+	message.Set(field, protoreflect.ValueOfBytes(data))
 	return err
 }
 

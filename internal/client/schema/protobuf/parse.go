@@ -208,6 +208,10 @@ func (l *loader) compile(name, text string, opts Options) (protoreflect.FileDesc
 	if err == nil || l.importFailed || errors.Is(err, limit.ErrExceeded) {
 		return file, err
 	}
+	// The compiler may stop at the new syntax of this edition before it reports the edition itself.
+	if strings.HasPrefix(strings.ReplaceAll(Unformatted(text), "'", `"`), `edition = "2024"`) {
+		return nil, errors.New("edition 2024 is unsupported; use edition 2023, proto3 or proto2")
+	}
 	return l.compileRelaxed(name, text, opts)
 }
 

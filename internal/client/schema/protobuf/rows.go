@@ -2,6 +2,7 @@ package protobuf
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -76,8 +77,10 @@ func (r *rowReader) readJSON(v protoreflect.Value) (column.Value, error) {
 	}
 
 	text, err := r.decoder.marshal(v.Message().Interface(), true)
-	if err != nil {
+	if errors.Is(err, limit.ErrExceeded) {
 		return column.Value{}, err
+	} else if err != nil {
+		return column.Value{}, rows.Unfit(err)
 	}
 	return rows.JSON(text)
 }

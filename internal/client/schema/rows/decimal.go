@@ -14,6 +14,9 @@ import (
 // ConnectDecimal is the name of Kafka Connect's decimal type.
 const ConnectDecimal = connect + "Decimal"
 
+// VariableScaleDecimal is the name of Debezium's type for a decimal that has its scale in each value.
+const VariableScaleDecimal = "io.debezium.data.VariableScaleDecimal"
+
 // Decimal is a declared decimal type. A precision of zero is unknown.
 type Decimal struct{ Precision, Scale int }
 

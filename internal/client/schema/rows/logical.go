@@ -45,7 +45,7 @@ func (c Column[S]) Connect(name string) Column[S] {
 	switch {
 	case name == debezium+"ZonedTimestamp" && c.Type.Kind == column.String:
 		return c.ParsedTimestamp()
-	case name == "io.debezium.data.VariableScaleDecimal" && (c.Has("scale int", "value binary") || c.Has("scale long", "value binary")):
+	case name == VariableScaleDecimal && (c.Has("scale int", "value binary") || c.Has("scale long", "value binary")):
 		return c.Convert(Decimal{}.Type(), func(v column.Value) (column.Value, error) {
 			if !v.Items[0].Valid {
 				return v, errors.New("the decimal has no scale")
