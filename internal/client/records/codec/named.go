@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -66,6 +67,7 @@ func ReadNamedType(paths []string, message string) (found *Encoder, _ error) {
 	short := message[strings.LastIndexByte(message, '.')+1:]
 	definition := regexp.MustCompile(`message\s+` + regexp.QuoteMeta(strings.ToValidUTF8(short, "")) + `\b`)
 	missing := fmt.Errorf("no .proto file in %q has the Protobuf message %q", paths, message)
+	var broken error // matters only if no other file has the message, because a name can occur in many packages
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -78,7 +80,8 @@ func ReadNamedType(paths []string, message string) (found *Encoder, _ error) {
 
 		parsed, err := schema.Parse(schema.Source{Type: schema.Protobuf, Text: string(text), Dependencies: appendImports(nil, roots, text)})
 		if err != nil {
-			return nil, fmt.Errorf("failed to compile %s (if it has imports, name the directory that they are relative to): %w", file, err)
+			broken = fmt.Errorf("failed to compile %s (if it has imports, name the directory that they are relative to): %w", file, err)
+			continue
 		}
 
 		encoder, err := namedType(parsed, message, file)
@@ -93,7 +96,7 @@ func ReadNamedType(paths []string, message string) (found *Encoder, _ error) {
 	}
 
 	if found == nil {
-		return nil, missing
+		return nil, cmp.Or(broken, missing)
 	}
 	return found, nil
 }

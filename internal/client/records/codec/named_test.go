@@ -65,6 +65,27 @@ func TestReadNamedTypeExplainsMistakes(t *testing.T) {
 	}
 }
 
+func TestUnsupportedEditionDoesNotBreakADirectory(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"a.proto": `edition = "2024"; package a; export message Order {}`,
+		"b.proto": `edition = "2023"; package b; message Order {}`,
+		"c.proto": `edition = "2024"; package c; message Order {}`,
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	if _, err := ReadNamedType([]string{dir}, "b.Order"); err != nil {
+		t.Error(err)
+	}
+	if _, err := ReadNamedType([]string{dir}, "c.Order"); err == nil || !strings.Contains(err.Error(), "edition 2024 is unsupported") {
+		t.Errorf("got %v, want an unsupported edition", err)
+	}
+}
+
 func FuzzNamedType(f *testing.F) {
 	e := namedOrderType(f)
 	f.Add([]byte("\x08\x07\x12\x02\x48\x05\x1a\x02\x08\x01"))
