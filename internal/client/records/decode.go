@@ -126,6 +126,9 @@ func (d DecodedRecord) ForFilter() *filter.Record {
 	for i, h := range r.Headers {
 		f.Headers[i] = filter.Header{Name: h.Key, Value: d.Headers[i].Text}
 	}
+	if key, value := d.Key.Untagged(), d.Value.Untagged(); key != nil || value != nil {
+		f.Untagged = map[string][]byte{"key": key, "value": value}
+	}
 	return f
 }
 

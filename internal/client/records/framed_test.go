@@ -74,6 +74,32 @@ func TestFramedRecordsAreDecodedAndSearched(t *testing.T) {
 	}
 }
 
+func TestPathsMayOmitTheBranchOfAnAvroUnion(t *testing.T) {
+	t.Parallel()
+	f, r := newSchemaFixture(t)
+	r.SeedSchema("orders-value", 2, 2, sr.Schema{Schema: `{"type":"record","name":"Envelope","fields":[{"name":"event","type":[
+		{"type":"record","name":"Placed","fields":[{"name":"order","type":["int","long"]}]},
+		{"type":"record","name":"Cancelled","fields":[{"name":"order","type":["int","long"]}]}]}]}`})
+	cancellation := framed(2, "\x02\x02\x8c\x01") // Cancelled, and the long 70
+	f.write("orders", &kgo.Record{Key: cancellation, Value: cancellation})
+
+	for filter, want := range map[string]int{
+		`value.event.order == 70`: 1, `key.event.order == 70`: 1, `value.event.order != 70`: 0, `value.event.order == null`: 0,
+		`value.event.Cancelled.order.long == 70`: 1, `has(value.event.Cancelled)`: 1, `has(value.event.Placed)`: 0, `"Cancelled"`: 1,
+	} {
+		if got := len(f.scan("orders", records.MessageQuery{Filter: filter}).Messages); got != want {
+			t.Errorf("%s matches %d records, want %d", filter, got, want)
+		}
+	}
+
+	columns := f.scan("orders", records.MessageQuery{Fields: []string{"value.event", "value.event.order"}}).Messages[0].Fields
+	for i, want := range []string{`{"Cancelled":{"order":{"long":70}}}`, "70"} {
+		if *columns[i] != want {
+			t.Errorf("column %d is %s, want %s", i, *columns[i], want)
+		}
+	}
+}
+
 // TestOrdinaryBinaryDataIsNotMistakenForFramedData uses data that starts with a zero byte.
 func TestOrdinaryBinaryDataIsNotMistakenForFramedData(t *testing.T) {
 	t.Parallel()

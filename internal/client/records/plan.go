@@ -133,8 +133,13 @@ func (p *Plan) Message(record *kgo.Record) Message {
 		return message
 	}
 	input := decoded.ForFilter()
+	shown := *input
+	shown.Untagged = nil // a column keeps the name of an Avro union's branch, unless its path leaves one out
 	for _, field := range p.fields {
-		text, ok := field.Text(input)
+		text, ok := field.Text(&shown)
+		if !ok {
+			text, ok = field.Text(input)
+		}
 		text = strings.ToValidUTF8(wording.Clip(text, PreviewBytes), "\uFFFD")
 		if ok {
 			message.Fields = append(message.Fields, &text)

@@ -114,7 +114,8 @@ type Decoded struct {
 	// Temporary is true if the registry has not answered, so that a new Decoder may succeed.
 	Temporary bool
 
-	framed schemaclient.Framed // what Editable decodes again; its Schema is nil for a named type
+	framed   schemaclient.Framed // what Editable decodes again; its Schema is nil for a named type
+	untagged []byte              // see Part.Untagged
 }
 
 // Editable returns JSON that Encoder converts back to the same data, or nil.
@@ -189,7 +190,10 @@ func (d *Decoder) decodeWith(found *lookup, data schemaclient.Data, out *Decoded
 	framed := schemaclient.Framed{Schema: found.schema}
 	var err error
 	if framed.Message, framed.Payload, err = found.schema.Type().Payload(data.Bytes, data.Header); err == nil {
-		out.Text, err = serde.Convert(framed.Payload, func(b []byte) ([]byte, error) { return found.schema.DecodePlain(b, framed.Message) })
+		out.Text, err = serde.Convert(framed.Payload, func(b []byte) (text []byte, err error) {
+			text, out.untagged, err = found.schema.DecodeSearchable(b, framed.Message)
+			return text, err
+		})
 	}
 
 	info := out.Schema

@@ -32,6 +32,14 @@ func (p Part) Schema() *RecordSchema {
 	return p.Framed.Schema
 }
 
+// Untagged returns Text without the names of the branches of Avro unions, or nil if it has none.
+func (p Part) Untagged() []byte {
+	if p.Framed == nil {
+		return nil
+	}
+	return p.Framed.untagged
+}
+
 func detects(deserializer string) bool { return deserializer == "" || deserializer == serde.Auto }
 
 // Deserialize applies a deserializer that needs no schema. An unknown one detects the format.

@@ -66,10 +66,15 @@ func (f field) each(record *Record, fn func(value) bool) error {
 	}
 
 	found := false
-	err := find(b, f.path, func(raw []byte) bool {
-		found = true
-		return fn(jsonValue(raw))
-	})
+	var err error
+	for _, doc := range [][]byte{record.Untagged[f.name], b} {
+		if doc != nil && !found {
+			err = find(doc, f.path, func(raw []byte) bool {
+				found = true
+				return fn(jsonValue(raw))
+			})
+		}
+	}
 
 	// Invalid JSON does not matter if a value was found before it.
 	if err != nil && !found {

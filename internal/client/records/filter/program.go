@@ -10,6 +10,8 @@ type Record struct {
 	Timestamp  int64 // milliseconds
 	Key, Value []byte
 	Headers    []Header
+	// Untagged has the JSON of "key" and "value" without the names of Avro's branches, if they have any. Paths are tried on it first.
+	Untagged map[string][]byte
 	// KeyUndecoded and ValueUndecoded make Match fail with ErrUndecoded if the result depends on that part.
 	KeyUndecoded, ValueUndecoded bool
 	// HeadersIncomplete does the same if the result depends on a header that is not in Headers.
