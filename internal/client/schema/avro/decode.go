@@ -221,7 +221,7 @@ func (d *decoder) value(typ *node) error {
 	case "map":
 		d.out = append(d.out, '{')
 		err = d.each(typ, func(key []byte) error {
-			d.out = jsontree.AppendKey(d.out, d.text(key))
+			d.out = jsontree.AppendKey(d.out, string(d.checked(key)))
 			return d.value(typ.element)
 		})
 		d.out = append(d.out, '}')
@@ -246,7 +246,9 @@ func (d *decoder) union(n *node) error {
 		return err
 	}
 
-	if d.untagged || branch.kind == "null" || (d.exact && n.onlyBranch() != nil) {
+	// Only an object with one member can be mistaken for a tag.
+	unmistakable := d.plain && branch.kind != "map" && len(branch.fields) != 1
+	if d.untagged || branch.kind == "null" || ((d.exact || unmistakable) && n.onlyBranch() != nil) {
 		return d.value(branch)
 	}
 
@@ -279,15 +281,15 @@ func (d *decoder) variableDecimal() bool {
 	return true
 }
 
-// text returns a string or the key of a map for AppendString.
-func (d *decoder) text(b []byte) string {
+// checked returns a string or the key of a map, or the marker that stands for it.
+func (d *decoder) checked(b []byte) []byte {
 	if !utf8.Valid(b) {
 		d.replaced = true
 		if d.readable {
-			return jsontree.MarkInvalidUTF8(string(b))
+			return []byte(jsontree.MarkInvalidUTF8(string(b)))
 		}
 	}
-	return string(b)
+	return b
 }
 
 // leaf is value for a type that contains no others.
@@ -318,7 +320,7 @@ func (d *decoder) leaf(typ *node) error {
 	case "double":
 		d.out = append(d.out, jsontree.JavaFloat(math.Float64frombits(binary.LittleEndian.Uint64(b)), 64)...)
 	case "string":
-		d.out = jsontree.AppendString(d.out, d.text(b))
+		d.out = jsontree.AppendString(d.out, string(d.checked(b)))
 	default: // each byte becomes the code point with the same value
 		text := make([]rune, len(b))
 		for i, c := range b {

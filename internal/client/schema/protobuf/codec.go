@@ -44,7 +44,7 @@ func (s *Schema) DecodeChecked(payload []byte, index []int, plain, check bool) (
 		d.markOddValues(protoreflect.ValueOfMessage(message), nil)
 		text, err = d.marshal(message, plain)
 	}
-	if err == nil && plain && d.misnamed {
+	if err == nil && plain && s.misnamed {
 		text, err = d.withPlainNames(text, descriptor)
 	}
 	if err != nil || len(d.unknown) == 0 {
@@ -94,8 +94,7 @@ func (r anyResolver) FindMessageByURL(url string) (protoreflect.MessageType, err
 // decoder converts one record within the limits.
 type decoder struct {
 	scanner
-	nameBytes int  // an estimate of the bytes that field and enum names add to the JSON
-	misnamed  bool // protojson does not give some field its plainName
+	nameBytes int // an estimate of the bytes that field and enum names add to the JSON
 }
 
 // parse builds a message within the budget.
@@ -133,7 +132,6 @@ func (d *decoder) prepare(message protoreflect.Message) (err error) {
 	for i := range fields.Len() {
 		if field := fields.Get(i); !field.HasPresence() || message.Has(field) {
 			d.nameBytes += max(len(field.Name()), len(field.JSONName()))
-			d.misnamed = d.misnamed || plainName(field) != field.TextName()
 			if field.Enum() != nil {
 				d.nameBytes += len(field.Enum().Values().Get(0).Name())
 			}

@@ -1,6 +1,8 @@
 package protobuf
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/brolga-io/brolga/internal/client/schema/jsontree"
@@ -15,6 +17,16 @@ func plainName(field protoreflect.FieldDescriptor) string {
 		}
 	}
 	return jsontree.Marker + string(field.Name()) // proto2 lets two fields share a JSON name
+}
+
+func hasMisnamedField(types symbols) bool {
+	misnamed := func(field protoreflect.FieldDescriptor) bool { return plainName(field) != field.TextName() }
+	for _, typ := range types {
+		if message, ok := typ.(protoreflect.MessageDescriptor); ok && slices.ContainsFunc(all(message.Fields()), misnamed) {
+			return true
+		}
+	}
+	return false
 }
 
 // withPlainNames gives each field in protojson's output its plainName.

@@ -39,6 +39,7 @@ type Schema struct {
 	symbols   symbols
 	sources   map[string]string
 	relaxed   bool // some file is not valid by protoc's rules
+	misnamed  bool // protojson does not give some field its plainName
 	canonical string
 	steps     int // that compiling took
 }
@@ -72,7 +73,7 @@ func Parse(text string, dependencies map[string]string, opts Options) (*Schema, 
 	if strings.TrimSpace(canonical) == `syntax = "proto2";` { // the default syntax, and no declarations
 		return nil, errEmpty
 	}
-	s.canonical = canonical
+	s.canonical, s.misnamed = canonical, hasMisnamedField(s.symbols)
 	return s, nil
 }
 
