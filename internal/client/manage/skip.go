@@ -204,7 +204,10 @@ func (op *Operation) checkDeadLetterTopic(topic *clusterinfo.Topic) error {
 func (op *Operation) commitSkip(group string, skip *Skip, copies []*kgo.Record, move Reset) (result ResetResult, err error) {
 	var written records.Produced
 	if len(copies) > 0 {
-		err = records.Write(op, op.Manager.Producers, copies, records.ProducerOptions{}, &written)
+		var to *clusterinfo.Topic
+		if to, err = op.Manager.CurrentTopic(op, skip.DeadLetterTopic); err == nil {
+			err = op.Manager.Producers.Write(op, to, copies, records.ProducerOptions{}, &written)
+		}
 	}
 	if written.Written > 0 {
 		op.LogChange(history.Event{Topic: skip.DeadLetterTopic,

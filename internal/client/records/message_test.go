@@ -16,7 +16,7 @@ func TestBigMessages(t *testing.T) {
 	topic := f.topic("t", 1)
 	big := strings.Repeat("é", 700_000)
 	batch := []*kgo.Record{{Topic: "t", Value: []byte(big)}}
-	f.check(records.Write(t.Context(), f.producers(), batch, records.ProducerOptions{Compression: "zstd"}, new(records.Produced)))
+	f.check(f.producers().Write(t.Context(), topic, batch, records.ProducerOptions{Compression: "zstd"}, new(records.Produced)))
 	listed := f.scan("t", records.MessageQuery{}).Messages[0]
 	v := listed.Value
 	if !v.Truncated {

@@ -1,6 +1,7 @@
 package records_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
 
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/records"
 )
 
@@ -42,7 +44,7 @@ func TestPartitionerMatchesJava(t *testing.T) {
 func TestProduceDoesNotResendWithANewSequence(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.topic("t", 1)
+	topic := f.topic("t", 1)
 	f.fake.ControlKey(kmsg.Produce.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		resp := r.ResponseKind().(*kmsg.ProduceResponse)
 		topic := r.(*kmsg.ProduceRequest).Topics[0]
@@ -52,7 +54,7 @@ func TestProduceDoesNotResendWithANewSequence(t *testing.T) {
 	})
 	producers := f.producers()
 	write := func() (result records.Produced, err error) {
-		err = records.Write(t.Context(), producers, []*kgo.Record{{Topic: "t", Value: []byte("v")}}, records.ProducerOptions{}, &result)
+		err = producers.Write(t.Context(), topic, []*kgo.Record{{Topic: "t", Value: []byte("v")}}, records.ProducerOptions{}, &result)
 		return result, err
 	}
 	problem := f.rejected(errorOf(write()), 502, kerr.OutOfOrderSequenceNumber.Message)
@@ -61,5 +63,18 @@ func TestProduceDoesNotResendWithANewSequence(t *testing.T) {
 	}
 	if got, err := write(); err != nil || got.Written != 1 {
 		t.Errorf("the next request: %+v, %v", got, err)
+	}
+}
+
+func TestRecordsWithoutAKeyAvoidOfflinePartitions(t *testing.T) {
+	t.Parallel()
+	topic := &clusterinfo.Topic{Partitions: []clusterinfo.Partition{{Leader: -1}, {Leader: 0}, {Leader: -1}, {Leader: 2}}}
+	var rw records.ReadWriter
+	var got []int32
+	for range 4 {
+		got = append(got, rw.ChoosePartition(topic, nil, nil))
+	}
+	if want := []int32{1, 3, 1, 3}; !slices.Equal(got, want) {
+		t.Errorf("partitions are %v, want %v", got, want)
 	}
 }

@@ -1,6 +1,7 @@
 package records
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
 )
 
@@ -31,10 +33,17 @@ type ProducerOptions struct {
 
 type pooledProducer struct {
 	client     *kgo.Client
+	topics     map[string]topicShape // those that it has written to
 	users      int
 	releasedAt time.Time
 	// discarded is set once it has left the pool. Its last user closes it.
 	discarded bool
+}
+
+// topicShape is what a client assumes about a topic. It never adopts a new ID, and is late to learn of new partitions.
+type topicShape struct {
+	id         [16]byte
+	partitions int
 }
 
 const producerIdleTime = time.Minute
@@ -47,25 +56,31 @@ func NewProducers(clientOptions []kgo.Opt, now func() time.Time) *Producers {
 	return &Producers{clientOptions: clientOptions, now: now, byOptions: map[ProducerOptions]*pooledProducer{}}
 }
 
-// Acquire returns a client with the given options, and a function that releases it. A client that is released as failed is not
+// Acquire returns a client that can write to a topic, and a function that releases it. A client that is released as failed is not
 // used again, because some errors stop a producer for good.
-func (ps *Producers) Acquire(options ProducerOptions) (client *kgo.Client, release func(failed bool), err error) {
+func (ps *Producers) Acquire(topic *clusterinfo.Topic, options ProducerOptions) (client *kgo.Client, release func(failed bool), err error) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	if ps.closed {
 		return nil, nil, kgo.ErrClientClosed
 	}
 
+	shape := topicShape{topic.ID, len(topic.Partitions)}
 	pooled := ps.byOptions[options]
+	if pooled != nil && cmp.Or(pooled.topics[topic.Name], shape) != shape {
+		ps.discardLocked(options, pooled)
+		pooled = nil
+	}
 	if pooled == nil {
 		client, err := NewProducerClient(ps.clientOptions, options)
 		if err != nil {
 			return nil, nil, err
 		}
-		pooled = &pooledProducer{client: client}
+		pooled = &pooledProducer{client: client, topics: map[string]topicShape{}}
 		ps.byOptions[options] = pooled
 	}
 
+	pooled.topics[topic.Name] = shape
 	pooled.users++
 	return pooled.client, func(failed bool) { ps.release(options, pooled, failed) }, nil
 }
@@ -77,18 +92,23 @@ func NewProducerClient(clientOptions []kgo.Opt, options ProducerOptions, extra .
 
 func (ps *Producers) release(options ProducerOptions, pooled *pooledProducer, failed bool) {
 	ps.mu.Lock()
+	defer ps.mu.Unlock()
 	pooled.users--
 	pooled.releasedAt = ps.now()
-	// Another user may have discarded the client already, and the pool may hold its replacement.
-	if failed && ps.byOptions[options] == pooled {
-		delete(ps.byOptions, options)
-		pooled.discarded = true
+	if failed || pooled.discarded {
+		ps.discardLocked(options, pooled)
 	}
-	unused := pooled.discarded && pooled.users == 0
-	ps.mu.Unlock()
+}
 
-	if unused {
-		pooled.client.Close()
+// discardLocked takes a client out of the pool, and closes it if it has no users.
+func (ps *Producers) discardLocked(options ProducerOptions, pooled *pooledProducer) {
+	// Another user may have discarded the client already, and the pool may hold its replacement.
+	if ps.byOptions[options] == pooled {
+		delete(ps.byOptions, options)
+	}
+	pooled.discarded = true
+	if pooled.users == 0 {
+		go pooled.client.Close()
 	}
 }
 
@@ -168,10 +188,11 @@ func (ps *Producers) Close() {
 // produceTimeout is the timeout for producing the records of one request.
 const produceTimeout = 20 * time.Second
 
-// Write produces records in order and adds each outcome to result. It returns an error only if no record was
-// written.
-func Write(ctx context.Context, producers *Producers, records []*kgo.Record, options ProducerOptions, result *Produced) error {
-	client, release, err := producers.Acquire(options)
+// Write produces records to a topic in order and adds each outcome to result. It returns an error only if no record was written.
+func (ps *Producers) Write(
+	ctx context.Context, topic *clusterinfo.Topic, records []*kgo.Record, options ProducerOptions, result *Produced,
+) error {
+	client, release, err := ps.Acquire(topic, options)
 	if err != nil {
 		return err
 	}

@@ -68,7 +68,7 @@ func (rw *ReadWriter) ReadRecord(ctx context.Context, topic *clusterinfo.Topic, 
 }
 
 // ChoosePartition returns the requested partition if there is one, otherwise the partition for the key. For a nil key,
-// it selects partitions round-robin.
+// it selects the partitions that have a leader round-robin.
 func (rw *ReadWriter) ChoosePartition(topic *clusterinfo.Topic, requested *int32, key []byte) int32 {
 	switch {
 	case requested != nil:
@@ -76,7 +76,15 @@ func (rw *ReadWriter) ChoosePartition(topic *clusterinfo.Topic, requested *int32
 	case key != nil:
 		return PartitionOf(key, len(topic.Partitions))
 	}
-	return int32((rw.nextPartition.Add(1) - 1) % uint64(len(topic.Partitions)))
+
+	var next int32
+	for range topic.Partitions {
+		next = int32((rw.nextPartition.Add(1) - 1) % uint64(len(topic.Partitions)))
+		if topic.Partitions[next].Leader >= 0 {
+			break
+		}
+	}
+	return next
 }
 
 // ReadWriter reads and writes the records of a cluster, as one principal. It is safe for concurrent use if its Topics are.

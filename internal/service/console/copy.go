@@ -34,11 +34,9 @@ func (c *call) resend(in view.Resend) (records.Produced, error) {
 		return records.Produced{}, failure.Invalid("messages", fmt.Sprintf("Select between 1 and %d records.", maxMessages))
 	}
 
-	to := from
-	if in.Topic != "" {
-		if _, to, err = cluster.FindTopic(c, in.Topic); err != nil {
-			return records.Produced{}, err
-		}
+	to, err := cluster.CurrentTopic(c, cmp.Or(in.Topic, from.Name))
+	if err != nil {
+		return records.Produced{}, err
 	}
 	if in.Partition != nil && (*in.Partition < 0 || int(*in.Partition) >= len(to.Partitions)) {
 		return records.Produced{}, failure.Invalid("partition", fmt.Sprintf("Topic %s has partitions 0 to %d.", to.Name, len(to.Partitions)-1))
@@ -75,7 +73,7 @@ func (c *call) resend(in view.Resend) (records.Produced, error) {
 		return result, nil
 	}
 
-	if err := records.Write(c, cluster.Producers, batch, options, &result); err != nil {
+	if err := cluster.Producers.Write(c, to, batch, options, &result); err != nil {
 		return records.Produced{}, err
 	}
 	cluster.Ends.PollNow()
@@ -149,7 +147,7 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 // copyTarget validates and returns the destination topic. It must differ from the source, because copying a topic to
 // itself would never finish.
 func (c *call) copyTarget(plan *records.Plan, in view.CopyRange) (*clusterinfo.Topic, error) {
-	_, to, err := c.cluster.FindTopic(c, in.To)
+	to, err := c.cluster.CurrentTopic(c, in.To)
 	switch {
 	case err != nil:
 		return nil, err

@@ -25,7 +25,8 @@ import (
 // without a key are distributed round-robin; the Java producer switches partitions per batch, but records entered by
 // hand are not batched.
 func (c *call) produce(in view.Produce) (records.Produced, error) {
-	cluster, _, topic, err := c.findTopic()
+	cluster := c.cluster
+	topic, err := cluster.CurrentTopic(c, c.pathValue("topic"))
 	if err != nil {
 		return records.Produced{}, err
 	}
@@ -61,7 +62,7 @@ func (c *call) produce(in view.Produce) (records.Produced, error) {
 	}
 
 	opts := records.ProducerOptions{Compression: string(in.Compression), Acks: string(in.Acks)}
-	if err := records.Write(c, cluster.Producers, batch, opts, &result); err != nil {
+	if err := cluster.Producers.Write(c, topic, batch, opts, &result); err != nil {
 		return records.Produced{}, err
 	}
 	cluster.Ends.PollNow()

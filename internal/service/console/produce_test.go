@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/client/records"
@@ -102,4 +103,35 @@ func TestDryRunsDoNotDisturbTheRoundRobin(t *testing.T) {
 	if first == second {
 		t.Errorf("both records are in partition %d", first)
 	}
+}
+
+func TestFirstSendAfterAnotherClientChangedTheTopic(t *testing.T) {
+	t.Parallel()
+	w := newTestEnv(t)
+	admin := kadm.NewClient(w.client())
+	send := func(partitions int) {
+		t.Helper()
+		got := get[records.Produced](w, "POST", "topics/t/messages", view.Produce{Copies: 6, Messages: []view.NewMessage{{Value: new("v")}}})
+		if got.Written != 6 {
+			t.Errorf("%d records were written, want 6: %s", got.Written, got.Problem)
+		}
+		if len(got.Partitions) != partitions {
+			t.Errorf("the records went to %d partitions, want %d", len(got.Partitions), partitions)
+		}
+	}
+	w.topic("t", 3)
+	send(3)
+
+	if _, err := admin.DeleteTopic(t.Context(), "t"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := admin.CreateTopic(t.Context(), 1, 3, nil, "t"); err != nil {
+		t.Fatal(err)
+	}
+	send(1)
+
+	if _, err := admin.UpdatePartitions(t.Context(), 2, "t"); err != nil {
+		t.Fatal(err)
+	}
+	send(2)
 }

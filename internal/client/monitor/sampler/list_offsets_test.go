@@ -25,7 +25,7 @@ func TestListOffsetsOfManyPartitions(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	producer, release, err := s.Producers.Acquire(records.ProducerOptions{})
+	producer, release, err := s.Producers.Acquire(new(clusterinfo.Topic), records.ProducerOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -149,6 +150,22 @@ func (s *Sampler) FindTopic(ctx context.Context, name string) (*clusterinfo.Meta
 	}
 	topic, err := meta.Topic(name)
 	return meta, topic, err
+}
+
+// CurrentTopic is like FindTopic, but asks a broker again, because the topic may have been re-created or lost a leader since the snapshot.
+func (s *Sampler) CurrentTopic(ctx context.Context, name string) (*clusterinfo.Topic, error) {
+	_, topic, err := s.FindTopic(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+
+	// The snapshot stands if that broker does not respond, or has yet to learn of the topic.
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	if meta, err := s.fetchTopics(ctx, name); err == nil && meta.Topics[name] != nil {
+		return meta.Topic(name)
+	}
+	return topic, nil
 }
 
 // RefreshMetadata requests the metadata again, and returns the newest snapshot, or nil if there is none.
