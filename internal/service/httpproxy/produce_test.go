@@ -260,6 +260,18 @@ func TestProducingFollowsChangesOfTheTopic(t *testing.T) {
 	equal(t, f.expect(200, "POST /topics/t/records", "b").get("offset"), "0")
 }
 
+func TestFirstRecordReachesATopicThatWasJustRecreated(t *testing.T) {
+	f := start(t)
+	f.createTopic("again", 8)
+	f.expect(200, "POST /topics/again/records", "a")
+
+	// Unlike createTopic, this does not make the proxy read the new metadata.
+	must(f.admin.DeleteTopic(t.Context(), "again"))
+	must(f.admin.CreateTopic(t.Context(), 1, -1, nil, "again"))
+	f.expect(200, "POST /topics/again/records", "b")
+	equal(t, f.values("again"), "b")
+}
+
 func (f *fixture) v3Path(topic string) string {
 	return "/v3/clusters/" + f.expect(200, "GET /v3/clusters", "").get("data.0.cluster_id") + "/topics/" + topic + "/records"
 }

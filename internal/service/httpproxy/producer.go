@@ -140,6 +140,7 @@ func (c *call) produce(name string, records []*kgo.Record) (failed map[*kgo.Reco
 			}
 		}
 	}
+	unassigned := slices.DeleteFunc(slices.Clone(records), func(r *kgo.Record) bool { return r.Partition != anyPartition })
 	meta.assignPartitions(records)
 
 	// The limit of the topic comes first, so that requests that wait for it do not hold producers that other topics could use.
@@ -154,7 +155,19 @@ func (c *call) produce(name string, records []*kgo.Record) (failed map[*kgo.Reco
 	}
 	defer release()
 
-	failed, err = c.session.send(meta, records, max(batchBytes, smallestBatch(records))) // the topic may allow larger records
+	maxBatch := max(batchBytes, smallestBatch(records)) // the topic may allow larger records
+	failed, err = c.session.send(meta, records, maxBatch)
+	// If the topic was re-created since its metadata was cached, none of the records can be in the new one.
+	if len(failed) == len(records) && failed[records[0]] == errUnknownTopicID {
+		if current, _ := c.session.topic(name, 0); current != nil && current.id != meta.id {
+			for _, r := range unassigned {
+				r.Partition = anyPartition
+			}
+			meta = current
+			meta.assignPartitions(records)
+			failed, err = c.session.send(meta, records, maxBatch)
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -248,6 +261,8 @@ func (s *Server) deliver(prod *producer, records []*kgo.Record) (failed map[*kgo
 	return failed, closed
 }
 
+var errUnknownTopicID = fail(codeRetriable, "The outcome is unknown: the broker no longer knows the topic, which may have been deleted.")
+
 // produceError says whether a record was rejected or may have been written. batched is set if it was not sent alone.
 func produceError(err error, batched bool) *apiError {
 	e := explain(err)
@@ -259,6 +274,8 @@ func produceError(err error, batched bool) *apiError {
 		return fail(e.Code, "The broker rejected this record, or another one that was sent with it. Cause: %v", err)
 	case e.status() < 500:
 		return e
+	case errors.Is(err, kerr.UnknownTopicID):
+		return errUnknownTopicID
 	case errors.Is(err, kgo.ErrClientClosed), errors.Is(err, context.Canceled):
 		return fail(codeRetriable, "The outcome is unknown: the record was not acknowledged in time, but may have been written. "+
 			"Check that its partition has a leader and enough in-sync replicas.")
