@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
@@ -123,6 +124,14 @@ func deleteRecordsCommand(m *Manager, topic string, req DeleteRecords, to map[in
 	return strings.Join(lines, " &&\n")
 }
 
+// isOnlyCompacted reports whether a topic is known to have the cleanup policy under which brokers refuse to delete records.
+func (op *Operation) isOnlyCompacted(topic string) bool {
+	described, _ := op.Manager.DescribeConfigs(op, kmsg.ConfigResourceTypeTopic, []string{topic}, []string{"cleanup.policy"})
+	return slices.ContainsFunc(described[topic], func(entry kmsg.DescribeConfigsResponseResourceConfig) bool {
+		return entry.Name == "cleanup.policy" && entry.Value != nil && strings.TrimSpace(*entry.Value) == "compact"
+	})
+}
+
 // DeleteRecords advances the log start offsets of a topic's partitions.
 func (op *Operation) DeleteRecords(name string, req DeleteRecords) (DeletedRecords, error) {
 	manager := op.Manager
@@ -157,11 +166,12 @@ func (op *Operation) DeleteRecords(name string, req DeleteRecords) (DeletedRecor
 		}
 	}
 
+	wouldBeRefused := op.DryRun && op.isOnlyCompacted(topic.Name)
 	deleted := int64(0)
 	for _, p := range slices.Sorted(maps.Keys(targets)) {
 		row := DeletedRange{Partition: p, From: jsontype.Int64(from[p]), To: jsontype.Int64(targets[p])}
 		switch resp, responded := responses.Lookup(topic.Name, p); {
-		case errors.Is(resp.Err, kerr.PolicyViolation):
+		case wouldBeRefused, errors.Is(resp.Err, kerr.PolicyViolation):
 			row.Problem = config.DeleteRecordsPolicyMessage
 		case resp.Err != nil:
 			row.Problem = op.itemProblem(topic.Name, resp.Err)

@@ -188,9 +188,13 @@ func (op *Operation) DeleteGroupOffsets(name string, req DeleteOffsets) (Deleted
 	line := manager.BrolgaCommand("group", "delete-offsets").On(group.Name).Add("--topic", topicScope(req.Topic, req.Partitions), "--yes")
 	result := DeletedOffsets{Done: jsontype.Done{DryRun: op.DryRun, Command: line.String()}}
 	if op.DryRun {
-		result.Message = fmt.Sprintf("%s will be removed.", wording.Count(len(set[req.Topic]), "committed offset"))
+		problem, removable := "", len(set[req.Topic])
+		if slices.ContainsFunc(group.Members, func(m sampler.Member) bool { return slices.Contains(m.Subscribed, req.Topic) }) {
+			problem, removable = op.itemProblem(group.Name, kerr.GroupSubscribedToTopic), 0
+		}
+		result.Message = fmt.Sprintf("%s will be removed.", wording.Count(removable, "committed offset"))
 		for _, p := range slices.Sorted(maps.Keys(set[req.Topic])) {
-			result.Partitions = append(result.Partitions, PartitionResult{Topic: req.Topic, Partition: p, OK: true})
+			result.Partitions = append(result.Partitions, PartitionResult{Topic: req.Topic, Partition: p, OK: problem == "", Problem: problem})
 		}
 		return result, nil
 	}

@@ -343,6 +343,11 @@ func (c *call) bulkTopics(in view.BulkTopics) (manage.BulkResult, error) {
 func (c *call) applyBulkAction(in view.BulkTopics, name string) (jsontype.Done, error) {
 	if in.Action == view.ActionPurge {
 		done, err := c.DeleteRecords(name, manage.DeleteRecords{All: true})
+		for _, p := range done.Partitions {
+			if p.Problem != "" {
+				return done.Done, failure.Invalid("", fmt.Sprintf("Partition %d: %s", p.Partition, p.Problem))
+			}
+		}
 		return done.Done, err
 	}
 	return c.ChangeTopicConfigs(name, manage.ConfigChange{Set: in.Set, Unset: in.Unset})

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -195,5 +196,24 @@ func TestDefaultsThatTheBrokersOmitAreUnknown(t *testing.T) {
 		if doc.Default != nil {
 			t.Errorf("%s has the default %q, want none", doc.Name, *doc.Default)
 		}
+	}
+}
+
+func TestPreviewOfAPurgeFailsForACompactedTopic(t *testing.T) {
+	t.Parallel()
+	w := newTestEnv(t)
+	for name, policy := range map[string]string{"compacted": "compact", "both": "compact,delete"} {
+		get[jsontype.Done](w, "POST", "topics", resources.NewTopic{
+			Name: name, Partitions: 1, ReplicationFactor: 1, Configs: map[string]string{"cleanup.policy": policy},
+		})
+	}
+
+	bulk := view.BulkTopics{Action: view.ActionPurge, Topics: []string{"compacted", "both"}}
+	results := get[manage.BulkResult](w, "POST", "topics/bulk?dryRun=true", bulk).Results
+	if got := results[0]; got.OK || !strings.Contains(got.Problem, "cleanup.policy=compact") {
+		t.Errorf("the compacted topic has the result %+v", got)
+	}
+	if got := results[1]; !got.OK {
+		t.Errorf("the topic with both policies has the problem %q", got.Problem)
 	}
 }
