@@ -188,6 +188,9 @@ func Explain(err error) error {
 		return failure.NotFound(text)
 	case response.ErrorCode == sr.ErrInvalidSchema.Code:
 		return failure.Invalid("schema", text)
+	case response.ErrorCode == sr.ErrReferenceExists.Code: // the registry's own message has only a raw key
+		explained.Status, explained.Code = http.StatusConflict, failure.CodeInvalid
+		explained.Message = "Another schema refers to this one. Even a soft-deleted schema prevents a permanent deletion."
 	case response.StatusCode == http.StatusConflict || response.StatusCode == http.StatusUnprocessableEntity:
 		explained.Status, explained.Code = http.StatusConflict, failure.CodeInvalid
 		explained.Message = text
