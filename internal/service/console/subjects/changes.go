@@ -230,6 +230,9 @@ func (r Admin) Delete(ctx context.Context, subject string, deletion view.Subject
 	if len(requests) == 0 {
 		return done, failure.Invalid("permanent", what+" is already soft-deleted.")
 	}
+	if by := r.referrers(ctx, subject, found.History, deletion.Version); len(by) > 0 {
+		return done, failure.Invalid("", fmt.Sprintf("%s is referenced by %s.", what, wording.Clip(strings.Join(by, ", "), 500)))
+	}
 
 	if dryRun {
 		return done, nil
@@ -250,4 +253,22 @@ func (r Admin) Delete(ctx context.Context, subject string, deletion view.Subject
 		}
 	}
 	return done, nil
+}
+
+// referrers names the versions that prevent the deletion of a version, or of the whole subject if version is 0. It omits those that it
+// cannot look up, because the registry checks again.
+func (r Admin) referrers(ctx context.Context, subject string, history []codec.SubjectVersion, version int) []string {
+	names := make([][]string, len(history))
+	forEach(len(history), func(i int) {
+		if version != 0 && version != history[i].Version {
+			return
+		}
+		found, _ := r.referencedBy(ctx, subject, history[i].Version)
+		for _, by := range found {
+			if version != 0 || by.Subject != subject { // references within a subject are deleted with it
+				names[i] = append(names[i], fmt.Sprintf("version %d of subject %s", by.Version, by.Subject))
+			}
+		}
+	})
+	return slices.Concat(names...)
 }

@@ -121,8 +121,7 @@ flow("a subject is registered with a reference", async (page, dialog) => {
   await page.getByRole("link", { name: "users-11-value v1" }).click();
   await page.getByRole("heading", { name: "users-11-value" }).waitFor();
   await choose(page, "Delete subject…");
-  await dialog.getByRole("button", { name: "Soft-delete" }).click();
-  await dialog.getByRole("alert").getByText("references exist").waitFor();
+  await dialog.getByRole("alert").getByText("is referenced by version 1 of subject teams-value").waitFor();
 });
 
 flow("the compatibility level is changed, and a subject is deleted in two steps", async (page, dialog) => {
