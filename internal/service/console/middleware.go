@@ -54,7 +54,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func (s *Server) newCall(rt *route, w http.ResponseWriter, r *http.Request) *call {
 	op := manage.Operation{Context: r.Context(), Target: manage.Target{Name: rt.ID}, Log: s.log}
-	return &call{Operation: op, server: s, w: w, r: r, route: rt, pathValue: r.PathValue}
+	return &call{Operation: op, server: s, w: w, r: r, route: rt, pathValue: pathValueOf(r)}
 }
 
 // admit validates the Host header and dispatches a request to a health endpoint, the UI or the API.

@@ -34,12 +34,27 @@ func muxRequest(r *http.Request, escaped string) (copied *http.Request, ok bool)
 		return nil, false
 	}
 
+	segments := strings.Split(escaped, "/")
+	for i, segment := range segments {
+		// Browsers resolve the segments . and .. even if they are escaped, so the UI puts a comma before these names.
+		if segment == ",." || segment == ",.." || strings.EqualFold(segment, "%2F") {
+			segments[i] = "%00" + strings.TrimPrefix(segment, ",")
+		}
+	}
+
 	u := *r.URL
-	u.Path, u.RawPath = path, escaped
+	u.RawPath = strings.Join(segments, "/")
+	u.Path, _ = url.PathUnescape(u.RawPath) // it is as valid as escaped
 	copied = new(http.Request)
 	*copied = *r
 	copied.URL = &u
 	return copied, true
+}
+
+// pathValueOf returns the names in the path of a request from muxRequest. That puts a NUL before the names ".", ".." and "/", which the
+// mux would take for parts of the path.
+func pathValueOf(r *http.Request) func(wildcard string) string {
+	return func(wildcard string) string { return strings.TrimPrefix(r.PathValue(wildcard), "\x00") }
 }
 
 // findRoute returns the route for a request, or nil. known reports whether the path has a route for any method.

@@ -16,7 +16,7 @@ type routeMatch struct {
 // routeResolver returns a function that resolves a request to its route. known has the same meaning as in findRoute.
 func routeResolver(lab bool) func(method, path string) (to routeMatch, known bool) {
 	var to routeMatch
-	mux := newMux(table(), lab, func(row *route, _ http.ResponseWriter, r *http.Request) { to = routeMatch{row, r.PathValue} })
+	mux := newMux(table(), lab, func(row *route, _ http.ResponseWriter, r *http.Request) { to = routeMatch{row, pathValueOf(r)} })
 	return func(method, path string) (routeMatch, bool) {
 		to = routeMatch{}
 		r, ok := muxRequest(httptest.NewRequest(http.MethodGet, "/", nil), path)
@@ -106,5 +106,21 @@ func TestNamesInPaths(t *testing.T) {
 			t.Errorf("route %s has no tag", r.ID)
 		}
 		ids[r.ID] = true
+	}
+}
+
+func TestNamesThatResemblePartsOfAPath(t *testing.T) {
+	t.Parallel()
+	find := routeResolver(false)
+	for segment, want := range map[string]string{
+		",.": ".", ",..": "..", "%2E%2E": "..", "%2F": "/", "%2f": "/", "%2C.": ",.", ",a": ",a", "...": "...", "%252F": "%2F",
+	} {
+		for _, rest := range []string{"", "/history"} {
+			if to, _ := find("GET", "/clusters/c/groups/"+segment+rest); to.row == nil {
+				t.Errorf("%s%s has no route", segment, rest)
+			} else if got := to.vars("group"); got != want {
+				t.Errorf("%s%s names %q, want %q", segment, rest, got, want)
+			}
+		}
 	}
 }

@@ -58,8 +58,8 @@ func (p *Pages) Serve(w http.ResponseWriter, r *http.Request, name, prefix strin
 	}
 
 	// A missing asset or script is an error, instead of HTML that the browser would try to run. Any extension that contains "js",
-	// including .json, counts as that of a script.
-	isScript := fs.ValidPath(name) && strings.Contains(path.Ext(name), "js")
+	// including .json, counts as that of a script. The pages of a cluster end with arbitrary names, such as that of a group.
+	isScript := fs.ValidPath(name) && !strings.HasPrefix(name, "clusters/") && strings.Contains(path.Ext(name), "js")
 	if asset || isScript {
 		return false
 	}

@@ -53,6 +53,7 @@ func TestContentEncoding(t *testing.T) {
 		{"/assets/b-1.css", "identity", "", "plain b", "text/css; charset=utf-8", "public, max-age=31536000, immutable"},
 		{"/favicon.svg", "", "", "<svg/>", "image/svg+xml", "no-cache"},
 		{"/clusters/x", "", "", `<html><head><base href="/base/"></head>page`, "text/html; charset=utf-8", "no-store"},
+		{"/clusters/x/groups/a.json", "", "", `<html><head><base href="/base/"></head>page`, "text/html; charset=utf-8", "no-store"},
 		{"/topics/a.b", "", "", `<html><head><base href="/base/"></head>page`, "text/html; charset=utf-8", "no-store"},
 		{"/", "br", "", `<html><head><base href="/base/"></head>page`, "text/html; charset=utf-8", "no-store"},
 		{"/assets/a-1.js.br", "br", "", "", "", ""},
