@@ -1,7 +1,7 @@
 // Tests the page of a share group: acquired, released and archived records, and dead letters.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { assertAccessible, assertFits, close, inTheme, shot, themes, visit, withPage } from "./page.mjs";
+import { assertAccessible, assertFits, clippedCells, close, inTheme, shot, themes, visit, withPage } from "./page.mjs";
 import { run } from "./tool.mjs";
 
 after(close);
@@ -13,6 +13,11 @@ test("a share group shows its record states, and its dead letters can be redrive
     // Topic, partition, start offset, end offset, ready, in flight, waiting, blocked, released, dead-lettered, dropped.
     const row = new RegExp(["jobs", "0", "2", "7", process.env.STATES, "1", process.env.ARCHIVED].join("\\s*"));
     await queue.getByRole("row").filter({ hasText: row }).waitFor();
+    const viewport = page.viewportSize();
+    await page.setViewportSize({ width: 1280, height: 800 });
+    assert.deepEqual(await clippedCells(page), []);
+    assert.equal(await queue.evaluate((table) => table.parentElement.scrollWidth - table.parentElement.clientWidth), 0);
+    await page.setViewportSize(viewport);
     for (const theme of themes) {
       await inTheme(page, theme);
       await assertAccessible(page, `share group, ${theme}`);

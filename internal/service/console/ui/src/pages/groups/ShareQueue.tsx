@@ -160,7 +160,6 @@ export function ShareQueue({ group }: { group: Group }) {
         total={group.offsets.length}
         row={(i) => group.offsets[i]}
         rowKey={(o) => `${o.topic}/${o.partition}`}
-        minWidth={1116}
         phoneColumns={["topic", "partition", "behind"]}
         height="480px"
         empty="The group has not consumed any records."
