@@ -31,3 +31,9 @@ func TestSchemaPages(t *testing.T) {
 	t.Parallel()
 	runWithRegistry(t, "schema_pages.test.mjs")
 }
+
+// TestResultsDraftsAndNames tests that failures are shown, that drafts are neither lost nor misapplied, and that any name has a page.
+func TestResultsDraftsAndNames(t *testing.T) {
+	t.Parallel()
+	runWithRegistry(t, "results.test.mjs")
+}

@@ -200,3 +200,24 @@ test("changing a password logs the user out", { timeout: 90_000 }, async (t) => 
     await other.getByRole("button", { name: "Log in" }).waitFor();
   });
 });
+
+test("the next user of a tab does not see the previous one's draft", { timeout: 90_000 }, async (t) => {
+  await withPage(t, {}, async (page, context) => {
+    const value = produceForm(page).getByLabel("Value", { exact: true });
+    await page.goto(`${base}${place("topics/orders/messages?produce=1")}`);
+    await enter(page, "root", "pw");
+    await value.fill("unsent");
+    await page.reload();
+    assert.equal(await value.inputValue(), "unsent");
+
+    // The session ends without a logout, as when it expires.
+    await context.clearCookies();
+    await page.reload();
+    await enter(page, "ada", "pw");
+    assert.equal(await value.inputValue(), "");
+
+    await page.getByRole("button", { name: "Log out" }).click();
+    await page.getByRole("button", { name: "Log in" }).waitFor();
+    assert.doesNotMatch(await page.evaluate(() => JSON.stringify([localStorage, sessionStorage])), /unsent/);
+  });
+});

@@ -1,5 +1,7 @@
 import { basePath } from "./base.ts";
 
+export { seg } from "../lib/segment.ts";
+
 /** The body of an error response. */
 interface Failure {
   error: { id: string; code: string; message: string; field?: string; hint?: string };
@@ -45,9 +47,6 @@ export function address(path: string, query: Query = {}): string {
   const text = params.toString();
   return `${basePath}/api/v1${path}${text ? `?${text}` : ""}`;
 }
-
-/** Encodes a path segment. Group IDs can contain any character. */
-export const seg = encodeURIComponent;
 
 /** Sends a request and parses the response as JSON. */
 export async function request<T>(method: string, path: string, query: Query = {}, body?: unknown, signal?: AbortSignal): Promise<T> {

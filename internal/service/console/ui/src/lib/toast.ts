@@ -1,5 +1,6 @@
 import { useSyncExternalStore } from "react";
 import type { Level } from "../parts/Status.tsx";
+import { describeFailures, itemsOf, type Outcome } from "./results.ts";
 
 /** A notification about a completed action, with the equivalent command. */
 export interface Toast {
@@ -23,6 +24,12 @@ export function toast(level: Level, text: string, command?: string): void {
   const id = ++lastId;
   set([...toasts.slice(-3), { id, level, text, command }]); // at most four are shown
   if (level !== "bad") setTimeout(() => dismiss(id), 10_000);
+}
+
+/** Reports a completed change. It is green only if nothing has failed and there are no warnings. */
+export function announce(result: Outcome, failures = describeFailures(itemsOf(result))): void {
+  const level = result.warnings.length > 0 ? "warning" : "good";
+  toast(failures ? "bad" : level, [result.message, failures, ...result.warnings].filter(Boolean).join(" "), result.command);
 }
 
 export function dismiss(id: number): void {

@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodeSegment, encodePercent, tidyPath } from "./url.ts";
+import { decodeSegment, seg } from "./segment.ts";
+import { tidyPath } from "./url.ts";
 
-test("a name survives the router's decoding and a change of the query", () => {
-  for (const name of ["orders", "50%", "50%/a", "a%20b", "é 100%", ";/?:@&=+$,#"]) {
-    const routed = decodeURI(encodeURIComponent(name));
-    assert.equal(decodeSegment(routed), name);
-    assert.equal(decodeSegment(decodeURI(encodePercent(routed))), name);
+test("a name survives the browser's resolution of its URL", () => {
+  for (const name of ["orders", "50%", "a/b", "a%2Fb", "%2E", ".", "..", ",.", "...", "a\\b ", "é 100%", ";/?:@&=+$,#"]) {
+    const [, , segment = ""] = new URL(`http://localhost/groups/${seg(name)}/tab`).pathname.split("/");
+    assert.equal(decodeSegment(segment), name);
   }
+  assert.equal(decodeSegment("50%"), "50%");
 });
 
 test("trailing and repeated slashes are removed, but not those of a name", () => {

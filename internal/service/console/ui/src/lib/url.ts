@@ -1,5 +1,8 @@
 import { useCallback } from "react";
 import { useLocation, useSearch } from "wouter";
+import { useBrowserLocation, useSearch as useBrowserSearch } from "wouter/use-browser-location";
+
+export { decodeSegment } from "./segment.ts";
 
 type Patch = Record<string, string | null | undefined>;
 
@@ -18,25 +21,21 @@ export function useQuery(): [URLSearchParams, (patch: Patch, replace?: boolean, 
         else query.delete(name);
       }
       const text = query.toString();
-      navigate(encodePercent(path) + (text ? `?${text}` : ""), { replace, state });
+      navigate(path + (text ? `?${text}` : ""), { replace, state });
     },
     [search, path, navigate],
   );
   return [new URLSearchParams(search), set];
 }
 
-/**
- * The router decodes the path with decodeURI, which leaves only the escapes of ; / ? : @ & = + $ , and #. Any other percent sign is a
- * part of the name. A name that itself contains one of these escapes, such as a%2Fb, cannot be told from a/b.
- */
-const reservedEscape = /%(?:2[346BCF]|3[ABDF]|40)/gi;
-const percentOrEscape = new RegExp(`${reservedEscape.source}|%`, "gi");
-
-/** Finishes the decoding of a segment of the router's path. */
-export const decodeSegment = (segment: string) => segment.replace(reservedEscape, decodeURIComponent);
-
-/** Escapes the percent signs that the router has decoded, so that its path can be navigated to. */
-export const encodePercent = (path: string) => path.replace(percentOrEscape, (found) => (found === "%" ? "%25" : found));
+// The router applies decodeURI to what these hooks return, after which a%2Fb could not be told from a/b. Escaping the percent signs once
+// more makes it report the path and the query as they are in the URL.
+const escapePercent = (text: string) => text.replaceAll("%", "%25");
+export const useRawSearch = () => escapePercent(useBrowserSearch());
+export const useRawLocation: typeof useBrowserLocation = () => {
+  const [path, navigate] = useBrowserLocation();
+  return [escapePercent(path), navigate];
+};
 
 /** Removes the trailing and repeated slashes from the part of a path that follows the console's base path. */
 export const tidyPath = (path: string, base: string) => `${base}/${path.slice(base.length).split("/").filter(Boolean).join("/")}`;

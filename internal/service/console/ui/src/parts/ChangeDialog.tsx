@@ -1,10 +1,13 @@
 import { type FormEvent, type ReactNode, useEffect, useRef, useState } from "react";
 import { ApiError, request } from "../api/client.ts";
 import type { Done } from "../api/types.ts";
-import { toast } from "../lib/toast.ts";
+import { plural } from "../lib/format.ts";
+import { itemsOf, type Outcome } from "../lib/results.ts";
+import { announce } from "../lib/toast.ts";
 import { Command } from "./Command.tsx";
 import { Dialog, DialogButtons } from "./Dialog.tsx";
 import { Check, Field } from "./Field.tsx";
+import { ItemResults } from "./ItemResults.tsx";
 import { Note } from "./Status.tsx";
 
 /** A mutating API request. */
@@ -14,7 +17,7 @@ export interface Change {
   body?: unknown;
 }
 
-interface Props<T extends Done> {
+interface Props<T extends Outcome> {
   title: string;
   action: string;
   /** The request to send, or undefined while the form is incomplete. */
@@ -28,9 +31,10 @@ interface Props<T extends Done> {
   /** For a form whose change may be harmless or not: the user must accept the risks that the server finds on submission. */
   checkRisks?: boolean;
   onClose: () => void;
+  /** Also called if some items have failed. The dialog then stays open and lists the result for each. */
   onDone?: (result: T) => void;
-  /** Keeps the dialog open after success, so that onDone can close it. */
-  keepOpen?: boolean;
+  /** What the change applies to, and the word for a success. The default is "partition" and "done". */
+  items?: { noun: string; done: string };
   /** The form, or a function that renders it from the latest dry run. */
   children?: ReactNode | ((dryRun: DryRun<T>) => ReactNode);
 }
@@ -94,12 +98,13 @@ export function useDryRun<T extends Done>(change: Change | undefined): DryRun<T>
 }
 
 /** A dialog for a mutating request. It validates the form with dry runs and shows the equivalent command. */
-export function ChangeDialog<T extends Done = Done>(props: Props<T>) {
+export function ChangeDialog<T extends Outcome = Done>(props: Props<T>) {
   const [busy, setBusy] = useState(false);
   const [typed, setTyped] = useState("");
   const [submitError, setSubmitError] = useState<ApiError>();
   const [risksOnSubmit, setRisksOnSubmit] = useState<string[]>();
   const [accepted, setAccepted] = useState<string[]>([]);
+  const [failed, setFailed] = useState<{ title: string; result: T }>(); // onDone may clear the selection that the title counts
   const mounted = useRef(true);
 
   // An error, and the risks that were found or accepted, apply only to the change that was submitted or shown.
@@ -118,7 +123,8 @@ export function ChangeDialog<T extends Done = Done>(props: Props<T>) {
     };
   }, []);
 
-  const latest = useDryRun<T>(props.change);
+  const latest = useDryRun<T>(failed ? undefined : props.change);
+  const predicted = itemsOf(latest.result ?? {}).filter((item) => !item.ok);
   const problem = submitError ?? latest.error;
   const dryRun = { ...latest, error: problem };
   const risks = risksOnSubmit ?? latest.result?.risks ?? [];
@@ -145,9 +151,10 @@ export function ChangeDialog<T extends Done = Done>(props: Props<T>) {
       }
 
       const result = await request<T>(props.change.method, props.change.path, {}, props.change.body);
-      toast(result.warnings.length > 0 ? "warning" : "good", [result.message, ...result.warnings].join(" "), result.command);
+      announce(result);
       props.onDone?.(result);
-      if (!props.keepOpen) props.onClose();
+      if (itemsOf(result).every((item) => item.ok)) props.onClose();
+      else setFailed({ title: props.title, result });
     } catch (thrown) {
       if (mounted.current) setSubmitError(ApiError.of(thrown));
     } finally {
@@ -155,10 +162,31 @@ export function ChangeDialog<T extends Done = Done>(props: Props<T>) {
     }
   };
 
+  const { noun, done } = props.items ?? { noun: "partition", done: "done" };
+  if (failed) {
+    return (
+      <Dialog key="result" title={failed.title} onClose={props.onClose}>
+        <Note level="bad">{failed.result.message}</Note>
+        <ItemResults label={`Result for each ${noun}`} results={itemsOf(failed.result)} good={done} />
+        <DialogButtons>
+          <button type="button" className="btn primary" data-first onClick={props.onClose}>
+            Close
+          </button>
+        </DialogButtons>
+      </Dialog>
+    );
+  }
+
   return (
     <Dialog title={props.title} onClose={props.onClose} wide={props.wide}>
       <form className="stack" onSubmit={(e) => void submit(e)}>
         {typeof props.children === "function" ? props.children(dryRun) : props.children}
+        {predicted.length > 0 && (
+          <>
+            <Note level="warning">This will fail for {plural(predicted.length, noun)}.</Note>
+            <ItemResults label="Expected failures" results={predicted} good="" />
+          </>
+        )}
         {props.confirm && (
           <Field label={`Type ${props.confirm} to confirm`}>
             <input className="input" data-first autoComplete="off" value={typed} onChange={(e) => setTyped(e.target.value)} />

@@ -7,11 +7,17 @@ interface Props {
   onClose: () => void;
   children: ReactNode;
   wide?: boolean;
+  /** Set if what the user types is not worth keeping, as in a search. */
+  transient?: boolean;
 }
 
-/** A modal based on the native dialog element, which traps focus and closes on Escape. */
-export function Dialog({ title, onClose, children, wide = false }: Props) {
+/**
+ * A modal based on the native dialog element, which traps focus and closes on Escape. A click beside it closes it too, unless that would
+ * discard input.
+ */
+export function Dialog({ title, onClose, children, wide = false, transient = false }: Props) {
   const ref = useRef<HTMLDialogElement>(null);
+  const edited = useRef(false);
   const titleId = useId();
 
   useEffect(() => {
@@ -38,9 +44,12 @@ export function Dialog({ title, onClose, children, wide = false }: Props) {
         e.preventDefault(); // the parent closes the dialog by unmounting it
         onClose();
       }}
+      onInput={() => {
+        edited.current = !transient;
+      }}
       onMouseDown={(e) => {
         // A press on the backdrop has the dialog element itself as its target.
-        if (e.target === ref.current) onClose();
+        if (e.target === ref.current && !edited.current) onClose();
       }}
     >
       <div className={css.head}>

@@ -1,11 +1,12 @@
 import { Link, useLocation } from "wouter";
+import { decodeSegment } from "../lib/url.ts";
 import css from "./Tabs.module.css";
 
 /** Navigation tabs, each with its own URL. A URL without a tab shows the first. */
 export function Tabs({ label, tabs }: { label: string; tabs: { name: string; to: string }[] }) {
   const [path] = useLocation();
-  // The router reports a decoded path, while the links are encoded.
-  const current = tabs.find(({ to }) => decodeURI(to.split("?")[0]!) === path || to === path) ?? tabs[0];
+  // A typed URL may escape other characters than the links do.
+  const current = tabs.find(({ to }) => decodeSegment(to.split("?")[0]!) === decodeSegment(path)) ?? tabs[0];
   return (
     <nav className={css.tabs} aria-label={label}>
       {tabs.map((t) => (

@@ -8,7 +8,8 @@ import { Cluster, to } from "../lib/cluster.ts";
 import { focusSearch, useKeys } from "../lib/keys.ts";
 import { useLoad } from "../lib/load.ts";
 import { useDenied } from "../lib/permissions.ts";
-import { decodeSegment } from "../lib/url.ts";
+import { setStorageUser } from "../lib/storage.ts";
+import { decodeSegment, useRawLocation, useRawSearch } from "../lib/url.ts";
 import { Boundary } from "../parts/Boundary.tsx";
 import { Show } from "../parts/Page.tsx";
 import { ClustersPage, MissingCluster } from "../pages/ClustersPage.tsx";
@@ -23,10 +24,14 @@ import { TopBar } from "./TopBar.tsx";
 
 /** The root component. It shows the login form or the application shell. */
 export function App() {
-  const loginNeeded = useLogin();
-  const meta = useLoad("meta", (signal) => get<Meta>("/meta", {}, signal));
+  const meta = useLoad("meta", async (signal) => {
+    const loaded = await get<Meta>("/meta", {}, signal);
+    setStorageUser(loaded.user);
+    return loaded;
+  });
+  const loginNeeded = useLogin(meta.data?.user);
   return (
-    <Router base={basePath}>
+    <Router base={basePath} hook={useRawLocation} searchHook={useRawSearch}>
       <Show of={meta}>{(m) => (loginNeeded || (m.loginRequired && !m.user) ? <Login meta={m} /> : <Shell meta={m} />)}</Show>
       <Toasts />
     </Router>
@@ -43,7 +48,7 @@ function Shell({ meta }: { meta: Meta }) {
   const list = useLive<ClusterList>({ kind: "clusters" });
   const clusters = list.data?.clusters ?? [];
   const firstId = list.data ? clusters[0]?.id : meta.defaultCluster; // the default may have been removed since
-  const id = params?.id ? decodeURIComponent(params.id) : (firstId ?? "");
+  const id = params?.id ? decodeSegment(params.id) : (firstId ?? "");
   const row = clusters.find((c) => c.id === id);
   const readOnly = meta.readOnly || (row?.readOnly ?? false);
   const transactions = row?.transactions ?? false;

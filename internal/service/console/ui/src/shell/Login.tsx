@@ -6,19 +6,20 @@ import { Field } from "../parts/Field.tsx";
 import { Note } from "../parts/Status.tsx";
 import css from "./Login.module.css";
 
-/** Returns whether the user must log in. */
-export function useLogin(): boolean {
+/** Returns whether the user must log in. It reloads the page of one user if another has logged in, which can happen in another tab. */
+export function useLogin(user: string | undefined): boolean {
   const [needed, setNeeded] = useState(false);
   useEffect(() => {
     // The 401 may be for a request sent before the login, so confirm with the server.
-    const check = () =>
+    const check = (e: Event) =>
       void get<Meta>("/meta").then(
-        (m) => setNeeded(m.loginRequired && !m.user),
-        () => setNeeded(true),
+        (m) => (user && m.user && m.user !== user ? location.reload() : setNeeded(m.loginRequired && !m.user)),
+        () => e.type !== "focus" && setNeeded(true),
       );
-    addEventListener("brolga:login", check);
-    return () => removeEventListener("brolga:login", check);
-  }, []);
+    const stop = new AbortController();
+    for (const event of user ? ["brolga:login", "focus"] : ["brolga:login"]) addEventListener(event, check, { signal: stop.signal });
+    return () => stop.abort();
+  }, [user]);
   return needed;
 }
 

@@ -38,7 +38,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
   };
 
   return (
-    <Dialog title="Go to" onClose={onClose}>
+    <Dialog title="Go to" onClose={onClose} transient>
       <div className={css.box}>
         <input
           className={`input ${css.input}`}

@@ -4,6 +4,7 @@ import type { Features, LoggedOut, Meta } from "../api/types.ts";
 import { api, type ClusterContext, to, useCluster } from "../lib/cluster.ts";
 import { useLoad } from "../lib/load.ts";
 import { change, useSettings } from "../lib/settings.ts";
+import { discardDrafts } from "../lib/storage.ts";
 import { Icon, type IconName } from "../parts/Icon.tsx";
 import icon from "../icon.svg";
 import css from "./Shell.module.css";
@@ -65,6 +66,7 @@ function usePagesInUse(cluster: string): string[] | undefined {
 
 async function logOut(): Promise<void> {
   const done = await post<LoggedOut>("/logout").catch(() => undefined);
+  discardDrafts();
   if (done?.url) location.assign(done.url);
   else location.reload();
 }

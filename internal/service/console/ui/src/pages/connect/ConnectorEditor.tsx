@@ -4,7 +4,7 @@ import type { ConnectorConfig, ConnectorPlugin, ConnectorPlugins, ConnectorResul
 import { api, useCluster } from "../../lib/cluster.ts";
 import { plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
-import { toast } from "../../lib/toast.ts";
+import { announce } from "../../lib/toast.ts";
 import { Command } from "../../parts/Command.tsx";
 import { Dialog, DialogButtons } from "../../parts/Dialog.tsx";
 import { Field } from "../../parts/Field.tsx";
@@ -76,7 +76,7 @@ function Editor({ connect, connector, plugins, stored, onClose, onDone }: Props 
 
       if (mode !== "save" || result.errors > 0) return;
       const done = await send(draft, false);
-      toast(done.warnings.length > 0 ? "warning" : "good", [done.message, ...done.warnings].join(" "), done.command);
+      announce(done);
       onDone();
       onClose();
     } catch (problem) {

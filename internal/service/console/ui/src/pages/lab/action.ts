@@ -1,7 +1,7 @@
 import { useState } from "react";
 import { ApiError, post } from "../../api/client.ts";
 import type { Done, LabVerb } from "../../api/types.ts";
-import { toast } from "../../lib/toast.ts";
+import { announce, toast } from "../../lib/toast.ts";
 
 /** Returns a function that controls a broker or a part of the demo, and reports the result in a toast. */
 export function useLabAction(path: string, onDone?: (command: string) => void) {
@@ -11,7 +11,7 @@ export function useLabAction(path: string, onDone?: (command: string) => void) {
     setBusy(true);
     try {
       const done = await post<Done>(path, { action });
-      toast("good", done.message, done.command);
+      announce(done);
       onDone?.(done.command);
     } catch (e) {
       const problem = ApiError.of(e);

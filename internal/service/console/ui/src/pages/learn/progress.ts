@@ -1,6 +1,6 @@
 import { useEffect } from "react";
 import type { LearnFacts } from "../../api/types.ts";
-import { readKey, wasRead } from "../../lib/read.ts";
+import { recall, recallJson, remember } from "../../lib/storage.ts";
 import type { Names } from "./steps.tsx";
 
 /**
@@ -12,32 +12,20 @@ export function useProgress(
   facts: LearnFacts | undefined,
   steps: { id: string; done: (f: LearnFacts, read: boolean) => boolean }[],
 ): ReadonlySet<string> {
-  const key = `brolga.tour.${names.cluster}/${names.topic}/${names.group}/${names.key}`;
-  const completed = facts && !facts.topicExists ? new Set<string>() : loadCompleted(key);
+  const key = `${names.topic}/${names.group}/${names.key}`;
+  const stored = facts && !facts.topicExists ? [] : recallJson("tour", names.cluster, key);
+  const completed = new Set(Array.isArray(stored) ? stored.map(String) : []);
   if (facts) {
-    const topicWasRead = facts.topicExists && wasRead(names.cluster, names.topic);
+    const topicWasRead = facts.topicExists && recall("read", names.cluster, names.topic) !== "";
     for (const s of steps) if (s.done(facts, topicWasRead)) completed.add(s.id);
   }
 
   // completed is a new set in every render, so the effect has no dependency list.
   useEffect(() => {
     if (!facts) return;
-    try {
-      if (!facts.topicExists) localStorage.removeItem(readKey(names.cluster, names.topic));
-      localStorage.setItem(key, JSON.stringify([...completed]));
-    } catch {
-      // Storage is unavailable; only the currently completed steps are shown.
-    }
+    if (!facts.topicExists) remember("read", names.cluster, names.topic, "");
+    remember("tour", names.cluster, key, JSON.stringify([...completed]));
   });
 
   return completed;
-}
-
-function loadCompleted(key: string): Set<string> {
-  try {
-    const list: unknown = JSON.parse(localStorage.getItem(key) ?? "[]");
-    return new Set(Array.isArray(list) ? list.map(String) : []);
-  } catch {
-    return new Set();
-  }
 }

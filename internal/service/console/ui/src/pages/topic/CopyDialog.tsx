@@ -4,7 +4,7 @@ import { readNdjson } from "../../api/sse.ts";
 import type { CopyEvent, CopyProgress, CopyRange } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count } from "../../lib/format.ts";
-import { toast } from "../../lib/toast.ts";
+import { announce } from "../../lib/toast.ts";
 import { Dialog, DialogButtons } from "../../parts/Dialog.tsx";
 import { Check, Field } from "../../parts/Field.tsx";
 import { Note } from "../../parts/Status.tsx";
@@ -40,8 +40,7 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
         if (event.progress) setProgress(event.progress);
         if (event.error) setError(new ApiError(event.error.code, event.error.message, event.error.hint));
         if (event.end) {
-          toast("good", event.end.message, event.end.command);
-          for (const warning of event.end.warnings ?? []) toast("bad", warning);
+          announce({ ...event.end, warnings: [] }, event.end.warnings.join(" ")); // they are about records that were not copied
           onClose();
         }
       });

@@ -59,16 +59,16 @@ export function DeleteRecordsDialog({ topic, onClose, onDone }: { topic: Topic; 
               </Field>
             )}
           </div>
-          {dryRun.result && dryRun.result.partitions.length > 0 && (
+          {dryRun.result?.partitions.some((p) => !p.problem) && (
             <PlainTable
               label="Records to delete"
               limit={64}
-              rows={dryRun.result.partitions}
+              rows={dryRun.result.partitions.filter((p) => !p.problem)}
               columns={[
                 { title: "Partition", num: true, value: (p) => p.partition },
                 { title: "From", num: true, value: (p) => amount(p.from) },
                 { title: "To", num: true, value: (p) => amount(p.to) },
-                { title: "Records", value: (p) => p.problem ?? minus(p.to, p.from) },
+                { title: "Records", value: (p) => minus(p.to, p.from) },
               ]}
             >
               {(p) => (
@@ -76,7 +76,7 @@ export function DeleteRecordsDialog({ topic, onClose, onDone }: { topic: Topic; 
                   <td className="num">{p.partition}</td>
                   <td className="num">{count(p.from)}</td>
                   <td className="num">{count(p.to)}</td>
-                  <td>{p.problem ?? plural(minus(p.to, p.from), "record")}</td>
+                  <td>{plural(minus(p.to, p.from), "record")}</td>
                 </tr>
               )}
             </PlainTable>

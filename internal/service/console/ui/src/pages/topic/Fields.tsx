@@ -3,11 +3,12 @@ import { get, seg } from "../../api/client.ts";
 import type { Message, MessagePage } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { parseJson } from "../../lib/json.ts";
+import { remember } from "../../lib/storage.ts";
 import { Check } from "../../parts/Field.tsx";
 import { Popover } from "../../parts/Popover.tsx";
 import css from "./Messages.module.css";
 import type { Deserializers } from "./deserializers.ts";
-import { fieldNames, rememberFields } from "./fieldNames.ts";
+import { fieldNames } from "./fieldNames.ts";
 
 interface Props {
   topic: string;
@@ -23,7 +24,7 @@ export function Fields({ topic, deserializers, selected, onChange }: Props) {
   const [text, setText] = useState("");
 
   const select = (fields: string[]) => {
-    rememberFields(topic, fields);
+    remember("fields", id, topic, fields.join(","));
     onChange(fields);
   };
 

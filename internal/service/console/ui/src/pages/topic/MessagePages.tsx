@@ -4,7 +4,7 @@ import type { MessagePage } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count, plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
-import { markRead } from "../../lib/read.ts";
+import { remember } from "../../lib/storage.ts";
 import { Show } from "../../parts/Page.tsx";
 import { Note } from "../../parts/Status.tsx";
 import css from "./Messages.module.css";
@@ -38,7 +38,7 @@ export function MessagePages({ turn, onProduce, ...list }: Props) {
   // Reading from the beginning completes a step of the tutorial.
   const readFromStart = view.position === "oldest" && (loaded.data?.messages.length ?? 0) > 0;
   useEffect(() => {
-    if (readFromStart) markRead(id, topic);
+    if (readFromStart) remember("read", id, topic, "1");
   }, [readFromStart, id, topic]);
 
   return (

@@ -25,17 +25,17 @@ export function MessageScan(list: ListProps) {
   const { topic, view } = list;
   const { id } = useCluster();
   const [found, setFound] = useState(initialState);
-  const [cursor, setCursor] = useState("");
+  const [continued, setContinued] = useState<{ cursor?: string; earlier: Message[] }>({ earlier: [] });
   const stop = useRef<AbortController>(null);
   const { progress, done } = found;
 
-  // Only the cursor is a dependency, because the cluster, the topic and the view are part of this component's key.
+  // Only the continuation is a dependency, because the cluster, the topic and the view are part of this component's key.
   useEffect(() => {
     const abort = new AbortController();
     stop.current = abort;
 
     // Events accumulate here, and are copied to React's state at most once per frame.
-    const state: ScanState = { messages: [], done: false };
+    const state: ScanState = { messages: [...continued.earlier], done: false };
     let frame = 0;
     const show = () => {
       frame ||= requestAnimationFrame(() => {
@@ -44,8 +44,9 @@ export function MessageScan(list: ListProps) {
       });
     };
 
+    show(); // replaces the button that continues the search
     const path = address(api(id, `/topics/${seg(topic)}/messages/scan`));
-    readNdjson<ScanEvent>(path, { ...apiQuery(view), cursor: cursor || undefined }, abort.signal, (event) => {
+    readNdjson<ScanEvent>(path, { ...apiQuery(view), cursor: continued.cursor }, abort.signal, (event) => {
       if (event.message) state.messages.push(event.message);
       if (event.progress) state.progress = event.progress;
       if (event.end) Object.assign(state, { progress: event.end.progress, next: event.end.next, done: true });
@@ -64,7 +65,7 @@ export function MessageScan(list: ListProps) {
       abort.abort();
       cancelAnimationFrame(frame);
     };
-  }, [cursor]);
+  }, [continued]);
 
   const fraction = progress && progress.total !== "0" ? Math.min(1, Number(progress.scanned) / Number(progress.total)) : 0;
   return (
@@ -91,7 +92,7 @@ export function MessageScan(list: ListProps) {
           </button>
         )}
         {done && found.next && (
-          <button type="button" className="btn small" onClick={() => setCursor(found.next!)}>
+          <button type="button" className="btn small" onClick={() => setContinued({ cursor: found.next, earlier: found.messages })}>
             Continue search
           </button>
         )}

@@ -3,6 +3,7 @@ import { address, seg } from "../../api/client.ts";
 import type { Message, Produced } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { messageId } from "../../lib/message.ts";
+import { recall } from "../../lib/storage.ts";
 import { useQuery } from "../../lib/url.ts";
 import { CopyDialog } from "./CopyDialog.tsx";
 import { readDeserializers, storeDeserializers } from "./deserializers.ts";
@@ -10,7 +11,7 @@ import { LiveTail } from "./LiveTail.tsx";
 import { MessageControls } from "./MessageControls.tsx";
 import { MessagePages } from "./MessagePages.tsx";
 import { MessagePanel } from "./MessagePanel.tsx";
-import { rememberedFields } from "./fieldNames.ts";
+import { splitFields } from "./fieldNames.ts";
 import css from "./Messages.module.css";
 import { apiQuery, readView } from "./messageQuery.ts";
 import { MessageScan } from "./MessageScan.tsx";
@@ -25,7 +26,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   const [generation, setGeneration] = useState(0); // incremented by Refresh
   const [copying, setCopying] = useState(false);
 
-  const view = readView(query, rememberedFields(topic), readDeserializers(id, topic, query));
+  const view = readView(query, splitFields(recall("fields", id, topic)), readDeserializers(id, topic, query));
   useEffect(() => {
     if (query.get("valueMessage")) storeDeserializers(id, topic, view.deserializers); // Produce needs a link's type on the other tabs too
   });

@@ -5,6 +5,7 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { plural } from "../../lib/format.ts";
 import { parseJson } from "../../lib/json.ts";
 import { useLoad } from "../../lib/load.ts";
+import { describeFailures, itemsOf } from "../../lib/results.ts";
 import { toast } from "../../lib/toast.ts";
 import { type Change, fieldError, rejected, useDryRun } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
@@ -29,23 +30,34 @@ interface Props {
 /** The request fields whose errors are shown next to their inputs. */
 const inlineFields = ["messages.0.key", "messages.0.value", "copies"];
 
+const subjectsIntervalMs = 5000;
+
 /** Produces one or more records. The form keeps its contents after sending, and for the next use. */
 export function ProduceForm({ topic, partitions, template, onSent }: Props) {
   const { id, limits, schemaRegistry, denied } = useCluster();
-  const [draft, setDraft] = useState<Draft>(() => draftOf(topic, template));
-  const patch = (p: Partial<Draft>) => setDraft((d) => saveDraft(topic, { ...d, ...p }));
+  const [draft, setDraft] = useState<Draft>(() => draftOf(id, topic, template));
+  const patch = (p: Partial<Draft>) => setDraft((d) => saveDraft(id, topic, { ...d, ...p }));
 
-  const subjects = useLoad(`topic-subjects/${id}/${topic}/${schemaRegistry}`, async (signal) =>
-    schemaRegistry ? get<TopicSubjects>(api(id, `/topics/${seg(topic)}/subjects`), {}, signal) : undefined,
-  ).data;
+  // A schema may be registered while the form is open.
+  const loadedSubjects = useLoad(
+    `topic-subjects/${id}/${topic}/${schemaRegistry}`,
+    async (signal) => (schemaRegistry ? get<TopicSubjects>(api(id, `/topics/${seg(topic)}/subjects`), {}, signal) : undefined),
+    schemaRegistry && !template ? subjectsIntervalMs : undefined,
+  );
+  const subjects = loadedSubjects.data;
+  const awaitsSubjects = schemaRegistry && !template && !subjects && !loadedSubjects.error;
   const { protoSubject, valueMessage } = readDeserializers(id, topic, new URLSearchParams(location.search));
   // The subjects arrive after the form has opened. A template keeps the schemas of its record.
+  // Each poll returns a new object, so the effect depends on its JSON.
+  const subjectsJson = JSON.stringify(subjects);
   useEffect(() => {
-    if (subjects && !template) setDraft((d) => withDefaultSchemas(d, subjects, Boolean(valueMessage)));
-  }, [subjects, template, valueMessage]);
+    if (subjectsJson && !template) setDraft((d) => withDefaultSchemas(d, JSON.parse(subjectsJson) as TopicSubjects, Boolean(valueMessage)));
+  }, [subjectsJson, template, valueMessage]);
+  // The topic may have been re-created with fewer partitions since the draft was saved.
+  if (partitions > 0 && Number(draft.partition) >= partitions) patch({ partition: "" });
 
   const toggleSchema = (part: PayloadPart) =>
-    schemaRegistry ? () => patch({ [part]: toggled(draft[part], part, subjects?.[`${part}Subject`] ?? "", template) }) : undefined;
+    schemaRegistry ? () => patch({ [part]: toggled(draft[part], part, subjects, template) }) : undefined;
 
   const messages = useMemo(() => messagesOf(draft), [draft]);
   const copies = Math.max(1, Math.floor(Number(draft.copies) || 1));
@@ -59,7 +71,7 @@ export function ProduceForm({ topic, partitions, template, onSent }: Props) {
   const change: Change | undefined = forbidden || problem || total === 0 ? undefined : { method: "POST", path, body };
   const dryRun = useDryRun<Produced>(change);
   // The rejection of earlier contents must not hold up a user who corrects them and sends at once.
-  const sendable = change !== undefined && !(rejected(dryRun) && dryRun.of === JSON.stringify(change));
+  const sendable = change !== undefined && !awaitsSubjects && !(rejected(dryRun) && dryRun.of === JSON.stringify(change));
   const { send, sending, failure } = useSender(path, onSent);
   // A transient failure of the dry run is not shown, because it would remain after a successful send.
   const refusal = rejected(dryRun) && !inlineFields.includes(dryRun.error?.field ?? "") ? dryRun.error : undefined;
@@ -168,7 +180,8 @@ function useSender(path: string, onSent: Props["onSent"]) {
     while (queue.length > 0 && !problem) {
       try {
         const result = await post<Produced>(path, queue[0]);
-        if (result.failed > 0) problem = `${plural(result.failed, "record")} failed: ${result.problem}`;
+        const reasons = describeFailures(itemsOf({ partitions: result.records })) || result.problem; // only the first records are listed
+        if (result.failed > 0) problem = `${plural(result.failed, "record")} failed: ${reasons}`;
         onSent(result);
       } catch (thrown) {
         const { code, message, hint } = ApiError.of(thrown);
@@ -205,12 +218,12 @@ function valueHint({ value, eachLine }: Draft, valueMessage: string | undefined)
   return parseJson(value.text) ? "Valid JSON" : "Invalid JSON; it will be sent as text, unless the topic has a Protobuf type";
 }
 
-/** Selects the topic's subjects for the parts that the user has not filled in yet, unless they are Protobuf without a schema ID. */
+/** Selects the topic's subjects for the parts whose schema the user has not chosen, unless they are hex or Protobuf without a schema ID. */
 function withDefaultSchemas(draft: Draft, subjects: TopicSubjects, hasProtobufType: boolean): Draft {
   const choose = (part: Part, subject: string) => {
-    const untouched = part.schema === undefined && part.text === "";
     const usable = subjects.subjects.some((s) => s.name === subject && !s.problem);
-    return untouched && usable ? withSchema(part, subject) : part;
+    const isRawBytes = part.hex && part.text !== "";
+    return usable && part.schema === undefined && !isRawBytes ? withSchema(part, subject) : part;
   };
 
   return {
@@ -221,9 +234,13 @@ function withDefaultSchemas(draft: Draft, subjects: TopicSubjects, hasProtobufTy
 }
 
 /** Turns a part's schema on or off. A part of an existing record switches between its decoded form and its bytes. */
-function toggled(part: Part, name: PayloadPart, subject: string, template?: Message): Part {
+function toggled(part: Part, name: PayloadPart, subjects: TopicSubjects | undefined, template?: Message): Part {
   const original = template?.[name];
   if (original?.editable) return partOf(part.schema ? { ...original, editable: undefined } : original, name === "value");
+
+  const subject = subjects?.[`${name}Subject`] ?? "";
   if (!part.schema) return withSchema(part, subject);
-  return { ...(name === "key" ? noPart : emptyPart), text: part.example ? "" : part.text, schema: null };
+  // The user cannot decline a schema that has yet to be registered.
+  const declined = subjects?.subjects.some((s) => s.name === subject);
+  return { ...(name === "key" ? noPart : emptyPart), text: part.example ? "" : part.text, schema: declined ? null : undefined };
 }

@@ -4,7 +4,7 @@ import { readNdjson } from "../../api/sse.ts";
 import type { Redrive, RedriveEnd, RedriveEvent, RedriveProgress } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count, plural } from "../../lib/format.ts";
-import { toast } from "../../lib/toast.ts";
+import { announce } from "../../lib/toast.ts";
 import { Command } from "../../parts/Command.tsx";
 import { Dialog, DialogButtons } from "../../parts/Dialog.tsx";
 import { Check } from "../../parts/Field.tsx";
@@ -59,9 +59,8 @@ export function RedriveDialog({ topic, request, onClose, onDone }: Props) {
         if (e.progress) setProgress(e.progress);
         if (e.error) setError(new ApiError(e.error.code, e.error.message, e.error.hint));
         if (e.end) {
-          const { message, warnings, failed, command } = e.end;
-          const level = warnings.length > 0 || failed !== "0" ? "warning" : "good";
-          toast(level, [message, ...warnings].join(" "), command);
+          const reasons = e.end.reasons.map((r) => `${count(r.count)}: ${r.name}`);
+          announce(e.end, e.end.failed === "0" ? "" : reasons.join(" "));
           onClose();
         }
       });

@@ -1,4 +1,5 @@
 import type { Deserializer, Deserializers } from "../../api/types.ts";
+import { recall, remember } from "../../lib/storage.ts";
 
 export type { Deserializers };
 
@@ -17,16 +18,9 @@ export const deserializerLabels: Record<Deserializer, string> = {
   hex: "Hex",
 };
 
-const storageKey = (cluster: string, topic: string) => `brolga.deserializers.${cluster}/${topic}`;
-
 /** Returns the deserializers from the URL, falling back to those last selected for the topic in this browser. */
 export function readDeserializers(cluster: string, topic: string, query?: URLSearchParams): Deserializers {
-  let stored = new URLSearchParams();
-  try {
-    stored = new URLSearchParams(localStorage.getItem(storageKey(cluster, topic)) ?? "");
-  } catch {
-    // Storage is unavailable; only the URL applies.
-  }
+  const stored = new URLSearchParams(recall("deserializers", cluster, topic));
 
   const read = (param: string) => {
     const name = query?.get(param) ?? stored.get(param);
@@ -40,9 +34,5 @@ export function readDeserializers(cluster: string, topic: string, query?: URLSea
 
 export function storeDeserializers(cluster: string, topic: string, deserializers: Deserializers): void {
   const query = new URLSearchParams(Object.entries(deserializers).filter(([, value]) => value));
-  try {
-    localStorage.setItem(storageKey(cluster, topic), query.toString());
-  } catch {
-    // Storage is unavailable; the selection remains in the URL.
-  }
+  remember("deserializers", cluster, topic, query.toString());
 }

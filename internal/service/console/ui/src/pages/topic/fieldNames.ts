@@ -14,22 +14,3 @@ export function fieldNames(of: Json, prefix: string, depth = 0): string[] {
 
 /** Splits a comma-separated list of field paths, ignoring commas within quotes. */
 export const splitFields = (text: string): string[] => text.match(/(?:[^,"]|"(?:[^"\\]|\\.)*")+/g) ?? [];
-
-const key = (topic: string) => `brolga.fields.${topic}`;
-
-/** Returns the fields last selected for a topic in this browser. */
-export function rememberedFields(topic: string): string[] {
-  try {
-    return splitFields(localStorage.getItem(key(topic)) ?? "");
-  } catch {
-    return [];
-  }
-}
-
-export function rememberFields(topic: string, fields: string[]): void {
-  try {
-    localStorage.setItem(key(topic), fields.join(","));
-  } catch {
-    // Storage is unavailable; the selection remains in the URL.
-  }
-}

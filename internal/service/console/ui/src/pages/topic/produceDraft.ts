@@ -1,5 +1,6 @@
 import type { Message, NewHeader, NewMessage } from "../../api/types.ts";
 import { toBase64 } from "../../lib/bytes.ts";
+import { recallJson, remember } from "../../lib/storage.ts";
 import { bytesOfPart, emptyPart, noPart, type Part, partOf } from "./part.ts";
 
 /** The form state of a header. */
@@ -25,10 +26,8 @@ export interface Draft {
 
 const empty: Draft = { key: noPart, value: emptyPart, eachLine: false, headers: [], partition: "", compression: "none", copies: "1" };
 
-const key = (topic: string) => `brolga.draft.${topic}`;
-
 /** Returns a draft based on a record, or else the last draft for the topic in this tab. */
-export function draftOf(topic: string, template?: Message): Draft {
+export function draftOf(cluster: string, topic: string, template?: Message): Draft {
   if (template) {
     return {
       ...empty,
@@ -40,21 +39,12 @@ export function draftOf(topic: string, template?: Message): Draft {
     };
   }
 
-  try {
-    return { ...empty, ...(JSON.parse(sessionStorage.getItem(key(topic)) ?? "{}") as Partial<Draft>) };
-  } catch {
-    return empty;
-  }
+  return { ...empty, ...(recallJson("draft", cluster, topic) as Partial<Draft> | undefined) };
 }
 
 /** Saves a draft for the next use, unless it is an edit of an existing record. */
-export function saveDraft(topic: string, draft: Draft): Draft {
-  if (draft.from) return draft;
-  try {
-    sessionStorage.setItem(key(topic), JSON.stringify(draft));
-  } catch {
-    // The draft exceeds the storage quota and is not saved.
-  }
+export function saveDraft(cluster: string, topic: string, draft: Draft): Draft {
+  if (!draft.from) remember("draft", cluster, topic, JSON.stringify(draft));
   return draft;
 }
 

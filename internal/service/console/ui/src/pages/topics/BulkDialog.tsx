@@ -4,10 +4,8 @@ import type { BulkResult, BulkTopics, TopicDefaults } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
-import { toast } from "../../lib/toast.ts";
 import { parseAmount } from "../../lib/units.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
-import { ItemResults } from "../../parts/ItemResults.tsx";
 import { ConfigLine, unitOf } from "./CreateTopic.tsx";
 
 interface Props {
@@ -46,12 +44,10 @@ export function BulkDialog({ action, topics, onClose, onDone }: Props) {
       confirm={action === "config" ? undefined : confirmation}
       onClose={onClose}
       change={action === "config" && !name ? undefined : { method: "POST", path: api(id, "/topics/bulk"), body }}
-      onDone={(result) => {
-        for (const r of result.results) if (!r.ok) toast("bad", `${r.name}: ${r.problem ?? "failed"}`);
-        onDone();
-      }}
+      onDone={onDone}
+      items={{ noun: "topic", done: action === "purge" ? "purged" : "changed" }}
     >
-      {({ result }) => (
+      {() => (
         <>
           <p>{effects[action]}</p>
           <ul>
@@ -60,9 +56,6 @@ export function BulkDialog({ action, topics, onClose, onDone }: Props) {
             ))}
             {topics.length > 10 && <li>and {topics.length - 10} more</li>}
           </ul>
-          {result?.results.some((r) => !r.ok) && (
-            <ItemResults label="Topics that cannot be changed" results={result.results.filter((r) => !r.ok)} good="" />
-          )}
           {action === "config" && (
             <ConfigLine
               docs={defaults?.configs ?? []}

@@ -76,11 +76,7 @@ export function TopicsPage() {
       }
       actions={
         <>
-          <a
-            className="btn"
-            href={address(api(cluster.id, "/topics.csv"), { q: filter.q, internal: filter.internal, sort: filter.sort, desc: filter.desc })}
-            download
-          >
+          <a className="btn" href={address(api(cluster.id, "/topics.csv"), filter)} download>
             CSV
           </a>
           <button type="button" className="btn primary" disabled={cluster.readOnly} onClick={() => setQuery({ create: "1" })}>
