@@ -29,6 +29,7 @@ func topics(s shell) {
 	s.exits(1, "brolga consume t1 -g slow --follow -n 1", "Offsets 1 to 2 of partition 1 were deleted")
 	s.prints("brolga consume t1", "4 5")
 	s.run("brolga topic create t3 -c cleanup.policy=compact; brolga produce t3 -k k --value v")
+	s.exits(1, "brolga topic delete-records t3 --all --dry-run", "0 records will be.*t3-0")
 	s.exits(1, "brolga topic delete-records t3 --all -y", "0 records deleted.*t3-0")
 	s.exits(1, "brolga topic delete t1", "--yes")
 	s.exits(1, "brolga topic delete t1 t. -y", "Nothing was changed")
@@ -70,6 +71,7 @@ func groups(s shell) {
 	for _, command := range []string{"group reset-offsets g1 --to-earliest -y", "group delete g1 g2 -y", "consume g -g g1"} {
 		s.exits(1, "brolga "+command, "has 1 member")
 	}
+	s.exits(1, "brolga group delete-offsets g1 --topic g --dry-run", "subscribed")
 	s.exits(1, "brolga group delete-offsets g1 --topic g -y", "subscribed")
 	s.run("seq 10 12 | brolga produce g -p 0")
 	s.check(member.Wait())

@@ -207,7 +207,9 @@ func deleteOffsets(c action.Call, group string, scope []manage.TopicPartitions) 
 				}
 				change.Changed = change.Changed || p.OK
 				change.Add(offset, offset.Topic, offset.Partition, offset.Before, offset.After)
-				change.Fail(name, p.Problem)
+				if result.DryRun == c.DryRun { // in a real run, a subscribed topic does not hold up the others
+					change.Fail(name, p.Problem)
+				}
 			}
 		}
 		return change, nil

@@ -215,7 +215,9 @@ func deleteRecords(c action.Call, topic string, req manage.DeleteRecords, before
 			}
 			change.Changed = change.Changed || p.To > p.From
 			change.Add(deletedRange{Partition: p.Partition, Before: int64(p.From), After: int64(p.To), Error: p.Problem}, p.Partition, p.From, p.To)
-			change.Fail(action.PartitionName(topic, p.Partition), p.Problem)
+			if result.DryRun == c.DryRun { // in a real run, the brokers decide
+				change.Fail(action.PartitionName(topic, p.Partition), p.Problem)
+			}
 		}
 		return change, err
 	})
