@@ -149,9 +149,10 @@ type SkipRecord struct {
 
 // PlannedOffset is a line of a reset plan.
 type PlannedOffset struct {
-	Topic     string         `json:"topic"`
-	Partition int32          `json:"partition"`
-	Offset    jsontype.Int64 `json:"offset"`
+	Topic     string          `json:"topic"`
+	Partition int32           `json:"partition"`
+	Offset    jsontype.Int64  `json:"offset"`
+	From      *jsontype.Int64 `json:"from,omitempty" doc:"If set, the request fails unless this is the committed offset."`
 }
 
 // ResetTo is the target of an offset reset.

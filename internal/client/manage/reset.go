@@ -55,6 +55,7 @@ func (op *Operation) ResetGroup(name string, req Reset) (ResetResult, error) {
 
 	// A dry run also works for a group that has members, and says in Blocked why the reset would fail.
 	result := r.result()
+	result.Blocked = r.movedOn()
 	if group.MemberCount() != 0 {
 		busy := NonEmptyGroup(group).(*failure.Error)
 		result.Blocked = busy.Message + " " + busy.Hint
@@ -64,6 +65,8 @@ func (op *Operation) ResetGroup(name string, req Reset) (ResetResult, error) {
 		return result, nil
 	case group.MemberCount() != 0:
 		return ResetResult{}, NonEmptyGroup(group)
+	case result.Blocked != "":
+		return ResetResult{}, failure.Invalid("offsets", result.Blocked)
 	}
 
 	err = r.commit(&result)
@@ -287,6 +290,17 @@ func (r *reset) offsetsOfGroup() (map[clusterinfo.TopicPartition]int64, error) {
 		return nil, failure.Invalid("fromGroup", "The source group has no committed offsets for these partitions.")
 	}
 	return want, nil
+}
+
+// movedOn names the first partition whose committed offset is not the one that the plan starts from. It returns "" if there is none.
+func (r *reset) movedOn() string {
+	for _, o := range r.req.Offsets {
+		commit, ok := r.group.Commits[clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}]
+		if o.From != nil && (!ok || commit.Offset != int64(*o.From)) {
+			return fmt.Sprintf("The group has moved on: its committed offset in %s-%d is no longer %d.", o.Topic, o.Partition, *o.From)
+		}
+	}
+	return ""
 }
 
 // result builds the response from the old and new offsets.

@@ -83,3 +83,23 @@ func TestResetTargets(t *testing.T) {
 		t.Errorf("a new group: %+v", p)
 	}
 }
+
+func TestPlanIsRefusedIfTheGroupHasMovedOn(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.topic("t", 1)
+	f.fill("t", 1, 20)
+	plan := func(offset jsontype.Int64, from *jsontype.Int64) manage.Reset {
+		return manage.Reset{To: manage.ResetPlan, Offsets: []manage.PlannedOffset{{Topic: "t", Offset: offset, From: from}}}
+	}
+	f.rejected(errorOf(f.operation().ResetGroup("g", plan(5, number(0)))), 400, "INVALID_REQUEST") // it has no committed offset
+	f.check(errorOf(f.operation().ResetGroup("g", plan(15, nil))))
+
+	preview, err := f.dryRun().ResetGroup("g", plan(5, number(10)))
+	f.check(err)
+	if !strings.Contains(preview.Blocked, "t-0 is no longer 10") {
+		t.Errorf("the preview is blocked by %q", preview.Blocked)
+	}
+	f.rejected(errorOf(f.operation().ResetGroup("g", plan(5, number(10)))), 400, "INVALID_REQUEST")
+	f.check(errorOf(f.operation().ResetGroup("g", plan(5, number(15)))))
+}
