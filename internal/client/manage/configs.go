@@ -57,6 +57,11 @@ func newConfig(kind kmsg.ConfigResourceType, entry kmsg.DescribeConfigsResponseR
 		view.Synonyms = append(view.Synonyms, synonym)
 		if s.Source == kmsg.ConfigSourceDefaultConfig && !view.Sensitive {
 			view.Default = s.Value
+			// The default of log.retention.ms, for example, is that of log.retention.hours.
+			if view.Unit == "ms" && unit(s.Name) == "hours" && s.Value != nil {
+				ms, _ := config.ExpandUnits(entry.Name, *s.Value+"h") // the defaults are small whole numbers
+				view.Default = &ms
+			}
 		}
 	}
 	return view
