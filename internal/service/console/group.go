@@ -123,6 +123,18 @@ func waitingRecords(s *sampler.Group) (waiting, blocked int64) {
 	return waiting, blocked
 }
 
+// waitLimit asks a broker, because the sampler's copy may be older than a change.
+func (c *call) waitLimit() (limit view.WaitLimit, _ error) {
+	group := c.pathValue("group")
+	configs, err := c.cluster.DescribeConfigs(c, kmsg.ConfigResourceTypeGroupConfig, []string{group}, []string{sampler.LagWarningKey})
+	for _, entry := range configs[group] {
+		if entry.Value != nil {
+			limit = view.WaitLimit{Value: *entry.Value, Own: entry.Source == kmsg.ConfigSourceGroupConfig}
+		}
+	}
+	return limit, err
+}
+
 // queueConfigs are the configs that the page of a share group shows. Brokers omit those that Kafka lacks unless they are named.
 var queueConfigs = []string{
 	config.DeliveryOrderKey, "share.delivery.count.limit", "share.retry.backoff.ms", "share.retry.backoff.max.ms",

@@ -156,6 +156,7 @@ func (t *routeTable) groups() {
 		withQuery((*call).queue))
 	t.get(c+"/{group}/topology", "getGroupTopology", "Get the topology of a streams group, with each task's owner, standbys and lag.",
 		noInput((*call).topology))
+	t.get(c+"/{group}/wait-limit", "getGroupWaitLimit", "Get a group's lag.warning.ms.", noInput((*call).waitLimit))
 	t.patch(c+"/{group}/configs", "changeGroupConfigs", "Set and unset group configs atomically. Warns about those without effect.",
 		change(withName("group", (*manage.Operation).ChangeGroupConfigs)))
 	t.post(c+"/{group}/reset", "resetGroup", "Reset a group's offsets. With dryRun, preview the old and new offsets.",

@@ -39,6 +39,12 @@ type QueueQuery struct {
 	Check bool `json:"check,omitempty" doc:"Also check whether the dead letter topic can work."`
 }
 
+// WaitLimit is a group's lag.warning.ms.
+type WaitLimit struct {
+	Value string `json:"value" doc:"In milliseconds; -1 for no limit. Empty if the brokers do not have this config."`
+	Own   bool   `json:"own" doc:"Whether the value is set on the group. Otherwise it is the default."`
+}
+
 // Queue contains the per-partition delivery state of a share group.
 type Queue struct {
 	Partitions  []manage.QueuePartition `json:"partitions" doc:"At most 200 partitions."`
