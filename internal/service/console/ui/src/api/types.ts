@@ -1954,6 +1954,13 @@ export interface TopologyMember {
   process: string;
 }
 
+export interface WaitLimit {
+  /** In milliseconds; -1 for no limit. Empty if the brokers do not have this config. */
+  value: string;
+  /** Whether the value is set on the group. Otherwise it is the default. */
+  own: boolean;
+}
+
 export interface GroupConfigChange {
   set?: Record<string, string>;
   /** Configs to revert to their inherited or default values. */
@@ -1988,6 +1995,8 @@ export interface PlannedOffset {
   topic: string;
   partition: number;
   offset: Int64;
+  /** If set, the request fails unless this is the committed offset. */
+  from?: Int64;
 }
 
 export interface Skip {
@@ -3862,6 +3871,7 @@ export const routes = {
   getGroupHistory: { method: "GET", path: "/clusters/{cluster}/groups/{group}/history", form: "application/json", changes: false },
   getGroupQueue: { method: "GET", path: "/clusters/{cluster}/groups/{group}/queue", form: "application/json", changes: false },
   getGroupTopology: { method: "GET", path: "/clusters/{cluster}/groups/{group}/topology", form: "application/json", changes: false },
+  getGroupWaitLimit: { method: "GET", path: "/clusters/{cluster}/groups/{group}/wait-limit", form: "application/json", changes: false },
   changeGroupConfigs: { method: "PATCH", path: "/clusters/{cluster}/groups/{group}/configs", form: "application/json", changes: true },
   resetGroup: { method: "POST", path: "/clusters/{cluster}/groups/{group}/reset", form: "application/json", changes: true },
   deleteGroupOffsets: { method: "POST", path: "/clusters/{cluster}/groups/{group}/delete-offsets", form: "application/json", changes: true },
@@ -4061,6 +4071,8 @@ export interface Api {
   getGroupQueue: { params: { cluster: string; group: string }; query: QueueQuery; body: undefined; answer: Queue };
   /** Get the topology of a streams group, with each task's owner, standbys and lag. */
   getGroupTopology: { params: { cluster: string; group: string }; query: undefined; body: undefined; answer: Topology };
+  /** Get a group's lag.warning.ms. */
+  getGroupWaitLimit: { params: { cluster: string; group: string }; query: undefined; body: undefined; answer: WaitLimit };
   /** Set and unset group configs atomically. Warns about those without effect. */
   changeGroupConfigs: { params: { cluster: string; group: string }; query: DryRun; body: GroupConfigChange; answer: Done };
   /** Reset a group's offsets. With dryRun, preview the old and new offsets. */
