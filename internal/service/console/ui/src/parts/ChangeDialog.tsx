@@ -22,6 +22,8 @@ interface Props<T extends Outcome> {
   action: string;
   /** The request to send, or undefined while the form is incomplete. */
   change: Change | undefined;
+  /** What the user must do while there is no change. It is hidden while a field shows an error. */
+  waiting?: string;
   danger?: boolean;
   wide?: boolean;
   /** The request fields whose errors the form displays inline. See fieldError. */
@@ -132,7 +134,7 @@ export function ChangeDialog<T extends Outcome = Done>(props: Props<T>) {
 
   // A destructive change must be the one that its preview shows.
   const previewed = !props.danger || typeof props.children !== "function" || latest.of === changeKey;
-  const nameTyped = !props.confirm || typed === props.confirm;
+  const nameTyped = !props.confirm || typed.trim() === props.confirm.trim();
   const risksAccepted = !props.checkRisks || accepts(risks);
   const confirmed = previewed && nameTyped && risksAccepted;
 
@@ -188,7 +190,7 @@ export function ChangeDialog<T extends Outcome = Done>(props: Props<T>) {
           </>
         )}
         {props.confirm && (
-          <Field label={`Type ${props.confirm} to confirm`}>
+          <Field label={`Type ${props.confirm} to confirm`} error={typed && !nameTyped ? "This does not match yet." : undefined}>
             <input className="input" data-first autoComplete="off" value={typed} onChange={(e) => setTyped(e.target.value)} />
           </Field>
         )}
@@ -205,6 +207,7 @@ export function ChangeDialog<T extends Outcome = Done>(props: Props<T>) {
         {props.checkRisks && risks.length > 0 && (
           <Check label="I accept this risk" checked={accepts(risks)} onChange={(on) => setAccepted(on ? risks : [])} />
         )}
+        {!props.change && <p className="muted waiting">{props.waiting ?? "Fill in the form to continue."}</p>}
         <DialogButtons>
           {dryRun.result?.command && (
             <span>
