@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytes, count, duration, minus, parseTime, plural, time } from "./format.ts";
+import { bytes, count, duration, minus, plural, time } from "./format.ts";
 
 test("counts beyond 2^53 are exact", () => {
   assert.equal(count("9007199254740993"), "9,007,199,254,740,993");
@@ -33,11 +33,4 @@ test("plural selects the singular or plural form", () => {
 
 test("times are formatted in the selected time zone", () => {
   assert.equal(time(0, "UTC"), "1970-01-01 00:00:00.000 Z");
-});
-
-test("parseTime accepts the output of time", () => {
-  for (const zone of ["UTC", "local"] as const)
-    for (const ms of ["1797597906000", "1797597906123"]) assert.equal(parseTime(time(ms, zone), zone), ms);
-  assert.equal(parseTime("2026-12-18 12:45", "UTC"), "1797597900000");
-  for (const text of ["", "2026-12-18", "12/18/2026 12:45", "2026-13-18 12:45"]) assert.equal(parseTime(text, "UTC"), "");
 });

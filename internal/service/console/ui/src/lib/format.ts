@@ -1,6 +1,8 @@
 // Formatting of numbers, sizes and times. Counts and offsets arrive as decimal strings, because JavaScript
 // numbers are exact only up to 2^53.
 
+const day = 86_400_000;
+
 const plain = new Intl.NumberFormat("en-US");
 
 /** Formats an integer with thousands separators. */
@@ -61,7 +63,7 @@ export function duration(value: string | number | null | undefined): string {
   if (ms < 1000) return `${sign}${ms > 0 && ms < 10 ? Number(ms.toFixed(1)) : Math.round(ms)} ms`;
 
   const parts: [number, string][] = [
-    [86_400_000, "d"],
+    [day, "d"],
     [3_600_000, "h"],
     [60_000, "min"],
     [1000, "s"],
@@ -78,35 +80,36 @@ export function duration(value: string | number | null | undefined): string {
 
 export type Zone = "local" | "UTC";
 
-function formatter(zone: Zone): Intl.DateTimeFormat {
-  // The Swedish locale writes dates in the order of ISO 8601, with a decimal comma that time() replaces.
-  return new Intl.DateTimeFormat("sv-SE", {
-    timeZone: zone === "UTC" ? "UTC" : undefined,
-    year: "numeric",
-    month: "2-digit",
-    day: "2-digit",
-    hour: "2-digit",
-    minute: "2-digit",
-    second: "2-digit",
-    fractionalSecondDigits: 3,
-  });
-}
-const formatters: Record<Zone, Intl.DateTimeFormat> = { local: formatter("local"), UTC: formatter("UTC") };
+/** Returns how many milliseconds the local clocks are ahead of UTC at an instant. */
+const offsetAt = (ms: number) => -new Date(ms).getTimezoneOffset() * 60_000;
 
-/** Formats epoch milliseconds as 2026-11-23 10:15:00.000. */
+/** Returns when the local clocks show what UTC shows at wall: never if they skip that time, and twice if they repeat it. */
+export function instantsAt(wall: number): number[] {
+  const offsets = new Set([offsetAt(wall - day), offsetAt(wall + day)]);
+  return [...offsets].map((offset) => wall - offset).filter((ms) => ms + offsetAt(ms) === wall);
+}
+
+/** Formats the local offset from UTC at an instant, as in -05:00. */
+export const utcOffset = (ms: number) => (offsetAt(ms) < 0 ? "-" : "+") + new Date(Math.abs(offsetAt(ms))).toISOString().slice(11, 16);
+
+const wallText = (wall: number) => new Date(wall).toISOString().replace("T", " ").slice(0, -1);
+
+/** Formats epoch milliseconds as 2026-11-23 10:15:00.000. A local time that occurs twice is followed by its offset. */
 export function time(ms: string | number | null | undefined, zone: Zone): string {
   if (ms === null || ms === undefined || ms === "" || Number(ms) < 0) return "–";
-  const date = new Date(Number(ms));
-  if (Number.isNaN(date.getTime())) return "–";
-  return formatters[zone].format(date).replace(",", ".") + (zone === "UTC" ? " Z" : "");
+  const at = Number(ms);
+  const wall = zone === "UTC" ? at : at + offsetAt(at);
+  if (Number.isNaN(new Date(wall).getTime())) return "–";
+
+  if (zone === "UTC") return `${wallText(wall)} Z`;
+  return instantsAt(wall).length > 1 ? `${wallText(wall)} ${utcOffset(at)}` : wallText(wall);
 }
 
-/** Parses the format of time(), with optional seconds, into epoch milliseconds. Returns "" for invalid input. */
-export function parseTime(text: string, zone: Zone): string {
-  const match = /^\s*(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d(:\d\d(\.\d{1,3})?)?)\s*Z?\s*$/.exec(text);
-  if (!match) return "";
-  const ms = Date.parse(`${match[1]}T${match[2]}${zone === "UTC" ? "Z" : ""}`);
-  return Number.isNaN(ms) ? "" : String(ms);
+/** Formats an instant for a preview, in the local zone and in UTC. */
+export function exactTime(ms: number): string {
+  const utc = `${wallText(ms)} UTC`;
+  const local = `${wallText(ms + offsetAt(ms))} ${utcOffset(ms)} (${Intl.DateTimeFormat().resolvedOptions().timeZone})`;
+  return (offsetAt(ms) === 0 ? utc : `${local}, which is ${utc}`).replaceAll(".000", "");
 }
 
 /** Formats the time of an event, omitting the date if it is today. */

@@ -5,34 +5,46 @@
 const durationUnits: [number, string, string[]][] = [
   [86_400_000, "day", ["d", "day", "days"]],
   [3_600_000, "hour", ["h", "hour", "hours"]],
-  [60_000, "minute", ["min", "mins", "minute", "minutes"]], // not "m", which may be meant as months
+  [60_000, "minute", ["m", "min", "mins", "minute", "minutes"]],
   [1000, "second", ["s", "sec", "secs", "second", "seconds"]],
   [1, "ms", ["ms", "millisecond", "milliseconds"]],
 ];
 const weeks = ["w", "week", "weeks"];
-const sizes = ["B", "KiB", "MiB", "GiB", "TiB"];
+const sizes = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 const inMs: Record<string, number> = { ms: 1, seconds: 1000, minutes: 60_000, hours: 3_600_000 };
+
+const decimal = /(?:[1-9]\d{0,2}(?:,\d{3})+|\d+)(?:\.\d+)?/.source;
+
+/** Parses a number without a sign. It can have thousands separators, or an exponent as Kafka's tools print it. */
+export function parseDecimal(text: string): number | undefined {
+  return new RegExp(`^${decimal}(e[+-]?\\d+)?$`, "i").test(text) ? Number(text.replaceAll(",", "")) : undefined;
+}
 
 /** Converts a human-readable amount to the config's unit. Returns the input unchanged if it cannot be parsed. */
 export function parseAmount(text: string, unit: string | undefined): string {
-  const parts = [...text.trim().matchAll(/(\d+(?:\.\d+)?)\s*([a-z]+)\s*,?\s*/gi)];
+  const parts = [...text.trim().matchAll(new RegExp(`(${decimal})\\s*([a-z]+)\\s*,?\\s*`, "gi"))];
   // The amounts must make up the whole text.
   if (parts.length === 0 || parts.map((p) => p[0]).join("") !== text.trim()) return text;
 
   let sum = 0;
   for (const [, number, word] of parts) {
     const size = sizeOf(word!.toLowerCase(), unit);
-    if (!size) return text;
-    sum += Number(number) * size;
+    const mayBeMonths = unit !== "bytes" && (word === "M" || (word === "m" && parts.length === 1));
+    if (!size || mayBeMonths) return text;
+    sum += parseDecimal(number!)! * size;
   }
-  return Number.isSafeInteger(sum) ? String(sum) : text;
+
+  // Sizes are printed rounded, as in 1.1 GiB. A duration may be off only by the error of floating-point arithmetic.
+  const whole = Math.round(sum);
+  const isWhole = (unit === "bytes" && sum >= 1024) || Math.abs(sum - whole) < 1e-5;
+  return isWhole && Number.isSafeInteger(whole) ? String(whole) : text;
 }
 
 /** Returns how many of the config's units one word, such as "gib" or "days", stands for. */
 function sizeOf(word: string, unit: string | undefined): number | undefined {
   if (unit === "bytes") {
-    const power = ["b", "k", "m", "g", "t"].indexOf(word[0]!);
-    return power >= 0 && /^(b|bytes?|[kmgt](i?b)?)$/.test(word) ? 1024 ** power : undefined;
+    const power = ["b", "k", "m", "g", "t", "p"].indexOf(word[0]!);
+    return power >= 0 && /^(b|bytes?|[kmgtp](i?b)?)$/.test(word) ? 1024 ** power : undefined;
   }
 
   const ms = weeks.includes(word) ? 7 * 86_400_000 : durationUnits.find(([, , names]) => names.includes(word))?.[0];

@@ -2,7 +2,8 @@ import { Fragment, useState } from "react";
 import type { Config, ConfigChange, ConfigList } from "../api/types.ts";
 import { useCluster } from "../lib/cluster.ts";
 import type { Loaded } from "../lib/load.ts";
-import { parseAmount, formatAmount, isUnlimited } from "../lib/units.ts";
+import { configValue, read } from "../lib/parse.ts";
+import { formatAmount, isUnlimited } from "../lib/units.ts";
 import { useQuery } from "../lib/url.ts";
 import { disabledBy } from "../lib/permissions.ts";
 import { ChangeDialog, fieldError } from "./ChangeDialog.tsx";
@@ -11,6 +12,7 @@ import { Check, Field, Search } from "./Field.tsx";
 import { Show } from "./Page.tsx";
 import { PlainTable } from "./Plain.tsx";
 import { Term } from "./Term.tsx";
+import { TextField } from "./TextField.tsx";
 
 const sources: Record<string, string> = {
   topic: "this topic",
@@ -24,7 +26,10 @@ const sources: Record<string, string> = {
   unknown: "unknown",
 };
 
-/** Lists and edits the configs of a topic or a broker, with their documentation. own lists the sources that count as overrides. */
+/**
+ * Lists and edits the configs of a topic or a broker, with their documentation. own lists the sources that count as overrides, starting
+ * with the one that path changes.
+ */
 export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>; path: string; own: string[] }) {
   const { denied } = useCluster();
   const [query, setQuery] = useQuery();
@@ -91,7 +96,13 @@ export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>;
         )}
       </Show>
       {editing && (
-        <EditConfig config={editing} path={path} isSet={isOverride(editing)} onClose={() => setEditing(undefined)} onDone={loaded.reload} />
+        <EditConfig
+          config={editing}
+          path={path}
+          isSet={editing.source === own[0]}
+          onClose={() => setEditing(undefined)}
+          onDone={loaded.reload}
+        />
       )}
     </div>
   );
@@ -123,10 +134,10 @@ function Value({ config }: { config: Config }) {
   if (config.sensitive) return <span className="muted">hidden</span>;
   if (config.value === null || config.value === "") return <span className="muted">{config.value === null ? "–" : "empty"}</span>;
 
-  const readable = isUnlimited(config.value, config.unit) ? "unlimited" : formatAmount(config.value, config.unit);
-  return readable ? (
+  const amount = isUnlimited(config.value, config.unit) ? "unlimited" : formatAmount(config.value, config.unit);
+  return amount ? (
     <>
-      {readable}
+      {amount}
       <div className="muted">
         <code>{config.value}</code>
       </div>
@@ -144,9 +155,15 @@ interface EditProps {
   onDone: () => void;
 }
 
+/** Formats the value of a config or of a synonym, which can have another unit. */
+function readable({ name, value }: { name: string; value: string | null }): string {
+  return formatAmount(value, name.split(".").at(-1)) ?? (value || "empty");
+}
+
 function EditConfig({ config, path, isSet, onClose, onDone }: EditProps) {
   const [text, setText] = useState(formatAmount(config.value, config.unit) ?? config.value ?? "");
-  const value = parseAmount(text, config.unit);
+  const parsed = config.sensitive ? { value: text } : read(text, configValue(config));
+  const value = parsed.value ?? "";
   const [unset, setUnset] = useState(false);
 
   const body: ConfigChange = unset ? { unset: [config.name] } : { set: { [config.name]: value } };
@@ -154,11 +171,12 @@ function EditConfig({ config, path, isSet, onClose, onDone }: EditProps) {
   const fallback = config.synonyms.find((s) => s.source !== config.source);
 
   const hints = [
-    value !== text && `${value} ${config.unit}`,
     config.rule,
-    value === text && config.unit && `in ${config.unit}, or with a unit such as ${config.unit === "bytes" ? "1 GiB" : "7 days"}`,
-    config.default !== null && `default ${formatAmount(config.default, config.unit) ?? (config.default || "empty")}`,
+    config.unit && `in ${config.unit}`,
+    formatAmount("1024", config.unit) && `or with a unit such as ${config.unit === "bytes" ? "1 GiB" : "7 days"}`,
+    config.default !== null && `default ${readable({ ...config, value: config.default })}`,
   ].filter(Boolean);
+  const changed = !parsed.error && value !== (config.value ?? "");
 
   return (
     <ChangeDialog
@@ -168,31 +186,38 @@ function EditConfig({ config, path, isSet, onClose, onDone }: EditProps) {
       onClose={onClose}
       onDone={onDone}
       fields={[`configs.${config.name}`]}
-      change={unset || value !== (config.value ?? "") ? { method: "PATCH", path, body } : undefined}
+      waiting="Enter a new value."
+      change={unset || changed ? { method: "PATCH", path, body } : undefined}
     >
       {(dryRun) => (
         <>
           <p>{config.doc}</p>
-          <Field label="Value" error={fieldError(dryRun, `configs.${config.name}`)} hint={hints.join(", ")}>
-            {config.values.length > 0 && config.type !== "list" ? (
+          {config.values.length > 0 && config.type !== "list" ? (
+            <Field label="Value" error={fieldError(dryRun, `configs.${config.name}`)} hint={hints.join(", ")}>
               <select className="input" data-first disabled={unset} value={text} onChange={(e) => setText(e.target.value)}>
-                {config.values.map((v) => (
+                {[...new Set([...config.values, config.value ?? ""])].map((v) => (
                   <option key={v}>{v}</option>
                 ))}
               </select>
-            ) : (
-              <input
-                className="input mono"
-                data-first
-                disabled={unset}
-                type={config.sensitive ? "password" : "text"}
-                value={text}
-                onChange={(e) => setText(e.target.value)}
-              />
-            )}
-          </Field>
+            </Field>
+          ) : (
+            <TextField
+              label="Value"
+              input={{ text, setText, ...(unset ? {} : parsed) }}
+              error={fieldError(dryRun, `configs.${config.name}`)}
+              hint={hints.join(", ")}
+              className="input mono"
+              data-first
+              disabled={unset}
+              type={config.sensitive ? "password" : "text"}
+            />
+          )}
           {isSet && (
-            <Check label={`Unset (revert to ${fallback?.value ?? config.default ?? "the default"})`} checked={unset} onChange={setUnset} />
+            <Check
+              label={`Unset (revert to ${fallback?.value ? readable(fallback) : (config.default ?? "the default")})`}
+              checked={unset}
+              onChange={setUnset}
+            />
           )}
         </>
       )}

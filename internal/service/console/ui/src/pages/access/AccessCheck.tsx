@@ -3,13 +3,14 @@ import { get } from "../../api/client.ts";
 import type { Access, ACLOperation, ACLResource, AccessVerdict } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { useLoad } from "../../lib/load.ts";
+import { parsePrincipal, read } from "../../lib/parse.ts";
 import { useQuery } from "../../lib/url.ts";
 import { Command } from "../../parts/Command.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
-import { hostLabel, principal, resourceNames, resources } from "./resources.ts";
+import { hostLabel, resourceNames, resources } from "./resources.ts";
 
 /** Shows which principals are authorized for an operation, and why. The topic prop fixes the resource. */
 export function AccessCheck({ topic }: { topic?: string }) {
@@ -23,6 +24,7 @@ export function AccessCheck({ topic }: { topic?: string }) {
 
   const name = topic ?? query.get("name") ?? "";
   const user = query.get("user") ?? "";
+  const principal = read(user, parsePrincipal);
   const groups = query.get("groups") ?? "";
   const host = query.get("host") ?? "";
 
@@ -40,7 +42,7 @@ export function AccessCheck({ topic }: { topic?: string }) {
             </select>
           </Field>
         )}
-        {!topic && resource !== "CLUSTER" && <TextField label="Name" value={name} onChange={(v) => set({ name: v }, true)} />}
+        {!topic && resource !== "CLUSTER" && <TrimmedField label="Name" value={name} onChange={(v) => set({ name: v }, true)} />}
         <Field label="Operation">
           <select className="input" value={operation} onChange={(e) => set({ operation: e.target.value })}>
             {choices.map((o) => (
@@ -48,14 +50,23 @@ export function AccessCheck({ topic }: { topic?: string }) {
             ))}
           </select>
         </Field>
-        <TextField label="Principal" hint="Leave empty for all principals" value={user} onChange={(v) => set({ user: v }, true)} />
+        <TrimmedField label="Principal" hint="Leave empty for all principals" value={user} onChange={(v) => set({ user: v }, true)} />
         {user && (
-          <TextField label="Groups" hint="From the token, comma-separated" value={groups} onChange={(v) => set({ groups: v }, true)} />
+          <TrimmedField label="Groups" hint="From the token, comma-separated" value={groups} onChange={(v) => set({ groups: v }, true)} />
         )}
-        <TextField label="Host" hint="Leave empty for any host" value={host} onChange={(v) => set({ host: v }, true)} />
+        <TrimmedField label="Host" hint="Leave empty for any host" value={host} onChange={(v) => set({ host: v }, true)} />
       </div>
-      {name || resource === "CLUSTER" ? (
-        <AccessResults resource={resource} name={name} operation={operation} user={principal(user)} groups={user && groups} host={host} />
+      {principal.error ? (
+        <Note level="bad">{principal.error}</Note>
+      ) : name || resource === "CLUSTER" ? (
+        <AccessResults
+          resource={resource}
+          name={name}
+          operation={operation}
+          user={principal.value ?? ""}
+          groups={user && groups}
+          host={host}
+        />
       ) : (
         <p className="muted">Enter a resource name to see which principals are authorized.</p>
       )}
@@ -64,7 +75,17 @@ export function AccessCheck({ topic }: { topic?: string }) {
 }
 
 /** An input that reports its text trimmed. It keeps its own copy, so that spaces can be typed, and value only sets the initial one. */
-function TextField({ label, hint, value, onChange }: { label: string; hint?: string; value: string; onChange: (value: string) => void }) {
+function TrimmedField({
+  label,
+  hint,
+  value,
+  onChange,
+}: {
+  label: string;
+  hint?: string;
+  value: string;
+  onChange: (value: string) => void;
+}) {
   const [text, setText] = useState(value);
   return (
     <Field label={label} hint={hint}>

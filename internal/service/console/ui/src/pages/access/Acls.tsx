@@ -4,6 +4,7 @@ import type { ACL, ACLOperation, ACLPage, ACLResource } from "../../api/types.ts
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { parseName, parsePrincipal, valid } from "../../lib/parse.ts";
 import { useQuery } from "../../lib/url.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
@@ -13,8 +14,9 @@ import { Field, Search } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Empty } from "../../parts/Plain.tsx";
 import { Status } from "../../parts/Status.tsx";
+import { TextField, useInput } from "../../parts/TextField.tsx";
 import { PresetDialog } from "./PresetDialog.tsx";
-import { hostLabel, principal, resourceNames, resources, target } from "./resources.ts";
+import { hostLabel, resourceNames, resources, target } from "./resources.ts";
 
 /** Lists, searches, adds and removes ACLs. */
 export function Acls() {
@@ -139,12 +141,12 @@ const columns = (denied: string | undefined, remove: (a: ACL) => void): Column<A
 
 function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }) {
   const { id } = useCluster();
-  const [acl, setAcl] = useState<ACL>({
+  const principal = useInput(parsePrincipal);
+  const name = useInput(parseName);
+  const host = useInput(parseName);
+  const [acl, setAcl] = useState<Omit<ACL, "principal" | "name" | "host">>({
     resource: "TOPIC",
     pattern: "LITERAL",
-    name: "",
-    principal: "",
-    host: "",
     operation: "READ",
     permission: "ALLOW",
   });
@@ -153,7 +155,9 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
   // The operation and pattern type that were selected may not apply to the new resource.
   const selectResource = (resource: ACLResource) => update({ resource, operation: resources[resource].operations[0], pattern: "LITERAL" });
 
-  const ready = acl.principal && (acl.name || acl.resource === "CLUSTER");
+  const isCluster = acl.resource === "CLUSTER";
+  const body: ACL = { ...acl, principal: principal.value ?? "", name: isCluster ? "" : (name.value ?? ""), host: host.value ?? "" };
+  const ready = body.principal && (body.name || isCluster) && valid(host);
 
   return (
     <ChangeDialog
@@ -162,19 +166,17 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
       onClose={onClose}
       onDone={onDone}
       fields={["principal", "name", "host"]}
-      change={ready ? { method: "POST", path: api(id, "/acls"), body: { ...acl, principal: principal(acl.principal) } } : undefined}
+      change={ready ? { method: "POST", path: api(id, "/acls"), body } : undefined}
     >
       {(dryRun) => (
         <>
-          <Field label="Principal" hint="A user name, or * for all users" error={fieldError(dryRun, "principal")}>
-            <input
-              className="input"
-              data-first
-              autoComplete="off"
-              value={acl.principal}
-              onChange={(e) => update({ principal: e.target.value.trim() })}
-            />
-          </Field>
+          <TextField
+            label="Principal"
+            hint="A user name, or * for all users"
+            input={principal}
+            error={fieldError(dryRun, "principal")}
+            data-first
+          />
           <div className="fields">
             <Field label="Permission">
               <select
@@ -203,11 +205,9 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
               </select>
             </Field>
           </div>
-          {acl.resource !== "CLUSTER" && (
+          {!isCluster && (
             <div className="fields">
-              <Field label="Name" hint="Use * to match all names" error={fieldError(dryRun, "name")}>
-                <input className="input" autoComplete="off" value={acl.name} onChange={(e) => update({ name: e.target.value })} />
-              </Field>
+              <TextField label="Name" hint="Use * to match all names" input={name} error={fieldError(dryRun, "name")} />
               <Field label="Pattern type">
                 <select className="input" value={acl.pattern} onChange={(e) => update({ pattern: e.target.value as ACL["pattern"] })}>
                   <option value="LITERAL">Literal</option>
@@ -216,13 +216,12 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
               </Field>
             </div>
           )}
-          <Field
+          <TextField
             label="Host"
             hint="An IP address or a CIDR range such as 10.0.0.0/8. Leave empty for any host"
+            input={host}
             error={fieldError(dryRun, "host")}
-          >
-            <input className="input" autoComplete="off" value={acl.host} onChange={(e) => update({ host: e.target.value.trim() })} />
-          </Field>
+          />
         </>
       )}
     </ChangeDialog>

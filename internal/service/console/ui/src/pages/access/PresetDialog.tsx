@@ -1,10 +1,12 @@
 import { useState } from "react";
 import type { ACLPattern, ACLPreset, ACLPresetResult } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
+import { type Parser, parseName, parsePrincipal, valid } from "../../lib/parse.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Check, Field } from "../../parts/Field.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
-import { principal, resources } from "./resources.ts";
+import { inputOf, TextField } from "../../parts/TextField.tsx";
+import { resources } from "./resources.ts";
 
 const emptyForm = {
   role: "producer",
@@ -18,6 +20,7 @@ const emptyForm = {
 };
 
 export type PresetForm = typeof emptyForm;
+type TextName = "principal" | "topics" | "group" | "transactionalId" | "host";
 
 /** Adds the ACLs of kafka-acls --producer and --consumer, with a preview. */
 export function PresetDialog({ initial, onClose, onDone }: { initial?: Partial<PresetForm>; onClose: () => void; onDone: () => void }) {
@@ -25,19 +28,29 @@ export function PresetDialog({ initial, onClose, onDone }: { initial?: Partial<P
   const [form, setForm] = useState({ ...emptyForm, ...initial });
   const update = (patch: Partial<PresetForm>) => setForm({ ...form, ...patch });
 
+  const input = (name: TextName, parse: Parser) => inputOf(form[name], (text) => update({ [name]: text }), parse);
+  const inputs = {
+    principal: input("principal", parsePrincipal),
+    host: input("host", parseName),
+    topics: input("topics", (value) => ({ value })),
+    group: input("group", parseName),
+    transactionalId: input("transactionalId", parseName),
+  };
+
   const producer = form.role !== "consumer";
   const consumer = form.role !== "producer";
   const body: ACLPreset = {
     producer,
     consumer,
-    principal: principal(form.principal.trim()),
-    host: form.host.trim(),
+    principal: inputs.principal.value ?? "",
+    host: inputs.host.value ?? "",
     pattern: form.pattern,
     topics: form.topics.split(/[\s,]+/).filter(Boolean),
-    ...(consumer ? { group: form.group } : {}),
-    ...(producer ? { transactionalId: form.transactionalId, idempotent: form.idempotent } : {}),
+    ...(consumer ? { group: inputs.group.value } : {}),
+    ...(producer ? { transactionalId: inputs.transactionalId.value, idempotent: form.idempotent } : {}),
   };
-  const ready = body.principal && body.topics.length > 0 && (!consumer || form.group);
+  const rolesReady = (!consumer || body.group) && (!producer || valid(inputs.transactionalId));
+  const ready = body.principal && body.topics.length > 0 && valid(inputs.host) && rolesReady;
 
   return (
     <ChangeDialog<ACLPresetResult>
@@ -50,10 +63,8 @@ export function PresetDialog({ initial, onClose, onDone }: { initial?: Partial<P
       change={ready ? { method: "POST", path: api(id, "/acls/preset"), body } : undefined}
     >
       {(dryRun) => {
-        const textField = (name: "principal" | "topics" | "group" | "transactionalId" | "host", label: string, hint: string) => (
-          <Field label={label} hint={hint} error={fieldError(dryRun, name)}>
-            <input className="input" autoComplete="off" value={form[name]} onChange={(e) => update({ [name]: e.target.value })} />
-          </Field>
+        const textField = (name: TextName, label: string, hint: string) => (
+          <TextField label={label} hint={hint} input={inputs[name]} error={fieldError(dryRun, name)} />
         );
 
         return (

@@ -4,14 +4,15 @@ import type { AccessRole, RoleList } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { parseName, parsePrincipal } from "../../lib/parse.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
-import { Field, Search } from "../../parts/Field.tsx";
+import { Search } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Empty } from "../../parts/Plain.tsx";
-import { principal } from "./resources.ts";
+import { TextField, useInput } from "../../parts/TextField.tsx";
 
 /** A role and one of its members. Without a member, it stands for the whole role. */
 interface Membership {
@@ -126,9 +127,9 @@ interface DialogProps {
 
 function AddDialog({ roles, onClose, onDone }: DialogProps & { roles: AccessRole[] }) {
   const { id } = useCluster();
-  const [name, setName] = useState("");
-  const [memberText, setMemberText] = useState("");
-  const member = principal(memberText.trim());
+  const name = useInput(parseName);
+  const member = useInput(parsePrincipal);
+  const body = { name: name.value, members: [member.value] };
 
   return (
     <ChangeDialog
@@ -137,28 +138,24 @@ function AddDialog({ roles, onClose, onDone }: DialogProps & { roles: AccessRole
       onClose={onClose}
       onDone={onDone}
       fields={["name", "members"]}
-      change={name && member ? { method: "POST", path: api(id, "/roles"), body: { name, members: [member] } } : undefined}
+      change={name.value && member.value ? { method: "POST", path: api(id, "/roles"), body } : undefined}
     >
       {(dryRun) => (
         <>
-          <Field label="Role" hint="An existing role or a new one" error={fieldError(dryRun, "name")}>
-            <input
-              className="input"
-              data-first
-              autoComplete="off"
-              list="role-names"
-              value={name}
-              onChange={(e) => setName(e.target.value.trim())}
-            />
-          </Field>
+          <TextField
+            label="Role"
+            hint="An existing role or a new one"
+            input={name}
+            error={fieldError(dryRun, "name")}
+            data-first
+            list="role-names"
+          />
           <datalist id="role-names">
             {roles.map((r) => (
               <option key={r.name} value={r.name} />
             ))}
           </datalist>
-          <Field label="Member" hint="Such as User:alice or Group:payments" error={fieldError(dryRun, "members")}>
-            <input className="input" autoComplete="off" value={memberText} onChange={(e) => setMemberText(e.target.value)} />
-          </Field>
+          <TextField label="Member" hint="Such as User:alice or Group:payments" input={member} error={fieldError(dryRun, "members")} />
         </>
       )}
     </ChangeDialog>

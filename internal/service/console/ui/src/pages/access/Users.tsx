@@ -4,6 +4,7 @@ import type { ScramMechanism, User, UserList } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { parseUser } from "../../lib/parse.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
@@ -11,6 +12,7 @@ import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Empty } from "../../parts/Plain.tsx";
+import { TextField, useInput } from "../../parts/TextField.tsx";
 
 /** Lists and manages SCRAM users. */
 export function Users() {
@@ -120,7 +122,8 @@ interface PasswordProps {
 
 function PasswordDialog({ user, mechanisms, onClose, onDone }: PasswordProps) {
   const { id } = useCluster();
-  const [name, setName] = useState(user);
+  const newName = useInput(parseUser);
+  const name = user || newName.value;
   const [mechanism, setMechanism] = useState(mechanisms[0]);
   const [password, setPassword] = useState("");
   const path = api(id, "/users");
@@ -139,11 +142,7 @@ function PasswordDialog({ user, mechanisms, onClose, onDone }: PasswordProps) {
     >
       {(dryRun) => (
         <>
-          {!user && (
-            <Field label="Name" error={fieldError(dryRun, "name")}>
-              <input className="input" data-first autoComplete="off" value={name} onChange={(e) => setName(e.target.value.trim())} />
-            </Field>
-          )}
+          {!user && <TextField label="Name" input={newName} error={fieldError(dryRun, "name")} data-first />}
           <Field label="Password" error={fieldError(dryRun, "password")}>
             <input
               className="input"

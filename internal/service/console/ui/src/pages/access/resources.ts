@@ -22,8 +22,5 @@ export function target(acl: ACL): string {
   return acl.name === "*" ? "all names" : acl.name;
 }
 
-/** Adds the "User:" prefix to a bare user name. */
-export const principal = (text: string) => (!text || text.includes(":") ? text : `User:${text}`);
-
 /** Returns the host of an ACL for display. */
 export const hostLabel = (host: string) => (host === "*" ? "any" : host);

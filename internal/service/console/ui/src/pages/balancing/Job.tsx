@@ -7,9 +7,10 @@ import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Section } from "../../parts/Page.tsx";
 import { Facts } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
+import { useInput } from "../../parts/TextField.tsx";
 import css from "../brokers/ReassignmentList.module.css";
 import { ThrottleField } from "../brokers/Throttle.tsx";
-import { parseThrottle } from "../brokers/throttleInput.ts";
+import { parseThrottle, throttleText } from "../brokers/throttleInput.ts";
 import { MoveTable } from "./Tables.tsx";
 
 /** Shows the outcome of an operation that has ended. */
@@ -28,21 +29,29 @@ export function EndedJob({ job }: { job: BalancingJob }) {
 export function RunningJob({ job, onChanged }: { job: BalancingJob; onChanged: () => void }) {
   const { id, denied } = useCluster();
   const [dialog, setDialog] = useState<"throttle" | "cancel">();
-  const [limit, setLimit] = useState("");
+  const limit = useInput(parseThrottle);
 
   const finished = job.moved + job.skipped;
   // If there are no bytes to copy, progress is measured in partitions.
   const fractionDone = Number(job.bytes) > 0 ? Number(job.copied) / Number(job.bytes) : finished / Math.max(job.partitions, 1);
   const stalled = Number(job.remainingMs) < 0;
 
-  const body: ChangeBalancing = dialog === "cancel" ? { job: job.id, cancel: true } : { job: job.id, throttle: parseThrottle(limit) };
+  const body: ChangeBalancing = dialog === "cancel" ? { job: job.id, cancel: true } : { job: job.id, throttle: limit.value };
 
   return (
     <Section
       title={`Running: ${job.title}`}
       end={
         <span className="row">
-          <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setDialog("throttle")}>
+          <button
+            type="button"
+            className="btn small"
+            {...disabledBy(denied("cluster", "ALTER"))}
+            onClick={() => {
+              limit.setText(throttleText(job.throttle));
+              setDialog("throttle");
+            }}
+          >
             Change throttle…
           </button>
           <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setDialog("cancel")}>
@@ -83,7 +92,7 @@ export function RunningJob({ job, onChanged }: { job: BalancingJob; onChanged: (
           {dialog === "cancel" ? (
             <p>Moves in progress are reverted, and completed ones stay.</p>
           ) : (
-            <ThrottleField value={limit} onChange={setLimit} hint="Per broker" />
+            <ThrottleField input={limit} hint="Per broker" />
           )}
         </ChangeDialog>
       )}

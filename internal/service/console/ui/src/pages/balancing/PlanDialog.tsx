@@ -6,8 +6,9 @@ import { bytes, plural } from "../../lib/format.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Check } from "../../parts/Field.tsx";
 import { Note } from "../../parts/Status.tsx";
+import { useInput } from "../../parts/TextField.tsx";
 import { ThrottleField } from "../brokers/Throttle.tsx";
-import { parseThrottle, throttleError } from "../brokers/throttleInput.ts";
+import { parseThrottle } from "../brokers/throttleInput.ts";
 import { LoadTable, MoveTable } from "./Tables.tsx";
 
 /** The names of the operations, as they appear on buttons. */
@@ -58,13 +59,13 @@ interface Props {
 /** Shows the plan of an operation, and executes exactly that plan. */
 export function PlanDialog({ operation: { kind, broker }, defaultThrottle, onClose, onDone }: Props) {
   const { id } = useCluster();
-  const [limit, setLimit] = useState("");
+  const limit = useInput(parseThrottle);
   const [force, setForce] = useState(false);
 
-  const query: BalancingQuery = { kind, brokers: broker === undefined ? [] : [broker], throttle: parseThrottle(limit), force };
+  const query: BalancingQuery = { kind, brokers: broker === undefined ? [] : [broker], throttle: limit.value, force };
   const { plan, error, again: planAgain } = usePlan(id, query);
   // A plan has no ID if there is nothing to do.
-  const body: StartBalancing | undefined = plan?.id && !throttleError(limit) ? { plan: plan.id, query } : undefined;
+  const body: StartBalancing | undefined = plan?.id && !limit.error ? { plan: plan.id, query } : undefined;
 
   return (
     <ChangeDialog
@@ -72,6 +73,7 @@ export function PlanDialog({ operation: { kind, broker }, defaultThrottle, onClo
       action={actionNames[kind]}
       danger={kind === "decommission"}
       wide
+      waiting="" // the plan, or the reason for having none, is shown
       change={body && { method: "POST", path: api(id, "/balancing"), body }}
       onClose={onClose}
       onDone={onDone}
@@ -79,7 +81,7 @@ export function PlanDialog({ operation: { kind, broker }, defaultThrottle, onClo
       {(dryRun) => (
         <>
           {(kind === "rebalance" || kind === "decommission") && (
-            <ThrottleField value={limit} onChange={setLimit} hint={`Per broker. Leave empty for ${bytes(defaultThrottle)}/s`} />
+            <ThrottleField input={limit} hint={`Per broker. Leave empty for ${bytes(defaultThrottle)}/s`} />
           )}
           {error && (
             <Note level="bad">

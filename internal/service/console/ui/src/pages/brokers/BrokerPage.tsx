@@ -98,7 +98,7 @@ function Health({ broker }: { broker: Broker }) {
 function Configs({ broker }: { broker: number }) {
   const { id } = useCluster();
   const path = api(id, `/brokers/${broker}/configs`);
-  const loaded = useLoad(path, (signal) => get<ConfigList>(path, {}, signal));
+  const loaded = useLoad(path, (signal) => get<ConfigList>(path, {}, signal), 10_000);
   return <ConfigTable loaded={loaded} path={path} own={["broker", "cluster", "static"]} />;
 }
 

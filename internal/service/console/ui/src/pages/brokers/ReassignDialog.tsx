@@ -4,13 +4,15 @@ import { useLive } from "../../api/live.ts";
 import type { BrokerList, Plan, Reassign, Reassigned } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { bytes, plural } from "../../lib/format.ts";
+import { parseCount, valid } from "../../lib/parse.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { CopyButton } from "../../parts/Command.tsx";
 import { Check, Field } from "../../parts/Field.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
+import { TextField, useInput } from "../../parts/TextField.tsx";
 import { ThrottleField } from "./Throttle.tsx";
-import { parseThrottle, throttleError } from "./throttleInput.ts";
+import { parseThrottle } from "./throttleInput.ts";
 
 /** Previews and executes a plan that distributes topics evenly across brokers. */
 export function ReassignDialog({ onClose }: { onClose: () => void }) {
@@ -18,8 +20,8 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
   const brokers = useLive<BrokerList>({ kind: "brokers", cluster: id }).data?.brokers ?? [];
   const [topicsText, setTopicsText] = useState("");
   const [excluded, setExcluded] = useState<ReadonlySet<number>>(new Set());
-  const [factor, setFactor] = useState("");
-  const [limit, setLimit] = useState("");
+  const factor = useInput(parseCount);
+  const limit = useInput(parseThrottle);
   const [plan, setPlan] = useState<Plan>();
   const [error, setError] = useState<ApiError>();
 
@@ -27,11 +29,11 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
   const query = {
     topics,
     brokers: brokers.filter((b) => b.online && !excluded.has(b.id)).map((b) => b.id),
-    replicationFactor: Number(factor) || undefined,
+    replicationFactor: Number(factor.value) || undefined,
   };
 
   // The effect reads the query from key, because the query object is new in every render.
-  const key = topics.length > 0 ? JSON.stringify(query) : "";
+  const key = topics.length > 0 && valid(factor) ? JSON.stringify(query) : "";
   useEffect(() => {
     // The plan of the previous query must not be submitted while the next one loads.
     setPlan(undefined);
@@ -53,9 +55,9 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
 
   const body: Reassign | undefined = plan && {
     partitions: plan.partitions.map((p) => ({ topic: p.topic, partition: p.partition, replicas: p.after })),
-    throttle: parseThrottle(limit),
+    throttle: limit.value,
   };
-  const ready = body && body.partitions.length > 0 && !throttleError(limit);
+  const ready = body && body.partitions.length > 0 && valid(limit, factor);
 
   const setIncluded = (brokerId: number, included: boolean) => {
     const next = new Set(excluded);
@@ -70,6 +72,7 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
       action="Reassign"
       wide
       onClose={onClose}
+      waiting={topics.length > 0 ? "" : "Enter the topics."}
       change={ready ? { method: "POST", path: api(id, "/reassignments"), body } : undefined}
     >
       <Field label="Topics" hint="Topic names, separated by commas or spaces">
@@ -87,10 +90,8 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
         ))}
       </div>
       <div className="row">
-        <Field label="Replication factor" hint="Leave empty to keep the current value">
-          <input className="input" inputMode="numeric" value={factor} onChange={(e) => setFactor(e.target.value)} />
-        </Field>
-        <ThrottleField value={limit} onChange={setLimit} />
+        <TextField label="Replication factor" hint="Leave empty to keep the current value" input={factor} inputMode="numeric" />
+        <ThrottleField input={limit} />
       </div>
       {error && (
         <Note level="bad">

@@ -6,16 +6,12 @@ import { bytes } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
-import { Field } from "../../parts/Field.tsx";
 import { Note } from "../../parts/Status.tsx";
-import { parseThrottle, throttleError } from "./throttleInput.ts";
+import { type Input, TextField, useInput } from "../../parts/TextField.tsx";
+import { parseThrottle, throttleText } from "./throttleInput.ts";
 
-export function ThrottleField({ value, onChange, hint }: { value: string; onChange: (value: string) => void; hint?: string }) {
-  return (
-    <Field label="Throttle (MiB/s)" hint={hint ?? "Per broker. Leave empty for no throttle"} error={throttleError(value)}>
-      <input className="input" inputMode="decimal" value={value} onChange={(e) => onChange(e.target.value)} />
-    </Field>
-  );
+export function ThrottleField({ input, hint = "Per broker. Leave empty for no throttle" }: { input: Input; hint?: string }) {
+  return <TextField label="Throttle (MiB/s)" hint={hint} input={input} />;
 }
 
 /** Shows the reassignment throttle, which remains set after a reassignment completes until it is removed. */
@@ -23,12 +19,12 @@ export function ThrottleNote({ reassigning }: { reassigning: boolean }) {
   const { id, denied } = useCluster();
   const loaded = useLoad(`throttle/${id}`, (signal) => get<Throttle>(api(id, "/throttle"), {}, signal), 5000);
   const [dialog, setDialog] = useState<"change" | "remove">();
-  const [limit, setLimit] = useState("");
+  const limit = useInput(parseThrottle);
 
   const throttle = loaded.data;
   if (!throttle || throttle.brokers.length === 0) return null;
 
-  const newRate = dialog === "remove" ? "0" : parseThrottle(limit);
+  const newRate = dialog === "remove" ? "0" : limit.value;
   return (
     <>
       <Note level={reassigning ? "info" : "warning"}>
@@ -40,7 +36,10 @@ export function ThrottleNote({ reassigning }: { reassigning: boolean }) {
             type="button"
             className="btn small"
             {...disabledBy(denied("cluster", "ALTER_CONFIGS"))}
-            onClick={() => setDialog("change")}
+            onClick={() => {
+              limit.setText(throttleText(throttle.bytesPerSecond));
+              setDialog("change");
+            }}
           >
             Change throttle…
           </button>
@@ -63,7 +62,7 @@ export function ThrottleNote({ reassigning }: { reassigning: boolean }) {
           onDone={loaded.reload}
         >
           {dialog === "change" ? (
-            <ThrottleField value={limit} onChange={setLimit} />
+            <ThrottleField input={limit} hint="Per broker" />
           ) : (
             <p>{reassigning ? "Reassignments in progress will continue at full speed." : "No reassignments are in progress."}</p>
           )}

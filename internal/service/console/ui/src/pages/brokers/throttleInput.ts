@@ -1,12 +1,19 @@
+import { bytes } from "../../lib/format.ts";
+import type { Parser } from "../../lib/parse.ts";
+import { parseAmount, parseDecimal } from "../../lib/units.ts";
+
 const mebibyte = 1 << 20;
 
-/** Converts input in MiB/s to bytes per second. Returns undefined if it is empty or invalid, which throttleError tells apart. */
-export function parseThrottle(mebibytes: string): string | undefined {
-  const n = Number(mebibytes);
-  return Number.isFinite(n) && n > 0 ? String(Math.max(1, Math.round(n * mebibyte))) : undefined;
-}
+/** Parses a rate into bytes per second. A number without a unit is in MiB/s. */
+export const parseThrottle: Parser = (text) => {
+  const amount = text.replace(/ ?\/s$/i, "");
+  const rate = parseDecimal(parseAmount(parseDecimal(amount) === undefined ? amount : `${amount} MiB`, "bytes"));
+  if (!rate || !Number.isSafeInteger(rate)) return { error: "Enter a positive number, or a rate such as 500 KiB/s." };
+  return { value: String(rate), meaning: `${bytes(rate)}/s` };
+};
 
-/** Returns why the input must not be submitted, or undefined if it is valid or empty. */
-export function throttleError(mebibytes: string): string | undefined {
-  return mebibytes.trim() !== "" && parseThrottle(mebibytes) === undefined ? "Enter a positive number." : undefined;
+/** Formats bytes per second so that parseThrottle() parses them back exactly. */
+export function throttleText(rate: string): string {
+  const mebibytes = String(Number((Number(rate) / mebibyte).toFixed(3)));
+  return parseThrottle(mebibytes).value === rate ? mebibytes : `${rate} B/s`;
 }

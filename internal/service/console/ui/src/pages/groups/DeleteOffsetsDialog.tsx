@@ -17,6 +17,7 @@ export function DeleteOffsetsDialog({ group, onClose }: { group: Group; onClose:
       action="Delete"
       danger
       onClose={onClose}
+      waiting="The group has no committed offsets."
       change={topic ? { method: "POST", path: api(id, `/groups/${seg(group.name)}/delete-offsets`), body: { topic } } : undefined}
     >
       <Field label="Topic">

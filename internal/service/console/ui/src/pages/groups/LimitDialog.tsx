@@ -1,28 +1,40 @@
 import { useState } from "react";
-import { seg } from "../../api/client.ts";
+import { get, seg } from "../../api/client.ts";
+import type { WaitLimit } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
-import { parseAmount } from "../../lib/units.ts";
+import { useLoad } from "../../lib/load.ts";
+import { parseMs, valid } from "../../lib/parse.ts";
+import { formatAmount } from "../../lib/units.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
-import { Field } from "../../parts/Field.tsx";
+import { Show } from "../../parts/Page.tsx";
+import { inputOf, TextField } from "../../parts/TextField.tsx";
 
 const configKey = "lag.warning.ms";
 
 /** Sets how long a record may wait for a group before the group is late. */
 export function LimitDialog({ group, onClose }: { group: string; onClose: () => void }) {
   const { id } = useCluster();
-  const [limit, setLimit] = useState("1 hour");
-  const body = limit.trim() ? { set: { [configKey]: parseAmount(limit, "ms") } } : { unset: [configKey] };
+  const path = api(id, `/groups/${seg(group)}`);
+  const loaded = useLoad(path, (signal) => get<WaitLimit>(`${path}/wait-limit`, {}, signal));
+  const [typed, setTyped] = useState<string>();
+
+  const current = loaded.data;
+  const currentText = formatAmount(current?.value, "ms") ?? current?.value ?? "";
+  const limit = inputOf(typed ?? (current?.own ? currentText : ""), setTyped, parseMs);
+  const body = limit.value ? { set: { [configKey]: limit.value } } : { unset: [configKey] };
 
   return (
     <ChangeDialog
       title={`Set the wait limit of ${group}`}
       action="Save"
       onClose={onClose}
-      change={{ method: "PATCH", path: api(id, `/groups/${seg(group)}/configs`), body }}
+      change={current && valid(limit) ? { method: "PATCH", path: `${path}/configs`, body } : undefined}
     >
-      <Field label="Limit">
-        <input className="input" value={limit} onChange={(e) => setLimit(e.target.value)} />
-      </Field>
+      <Show of={loaded}>
+        {({ own }) => (
+          <TextField label="Limit" input={limit} placeholder={own || !currentText ? "Default" : `${currentText} (default)`} autoFocus />
+        )}
+      </Show>
       <p>
         The group is late if a record waits longer than this to be committed. Enter -1 for no limit, or nothing for the default. This sets
         the group config <code>{configKey}</code>, which Apache Kafka does not have.

@@ -3,10 +3,12 @@ import { Link } from "wouter";
 import { seg } from "../../api/client.ts";
 import type { GroupConfigChange, Queue } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
-import { formatAmount, parseAmount } from "../../lib/units.ts";
+import { parseCount, parseMs, type Parser, read } from "../../lib/parse.ts";
+import { formatAmount } from "../../lib/units.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Facts } from "../../parts/Plain.tsx";
+import { inputOf, TextField } from "../../parts/TextField.tsx";
 import { TopicInput } from "../../parts/TopicInput.tsx";
 
 const keys = {
@@ -28,6 +30,11 @@ const amounts = [
 ];
 
 const unitOf = (key: string) => (key.endsWith(".ms") ? "ms" : undefined);
+
+function parserOf(key: string): Parser {
+  if (key === keys.attempts) return parseCount;
+  return unitOf(key) ? (text) => parseMs(text === "none" ? "0" : text) : (value) => ({ value });
+}
 
 /** Returns a config as a person would type it, or "" if the brokers do not report it. */
 const textOf = (configs: Queue["configs"], key: string) => formatAmount(configs[key], unitOf(key)) ?? configs[key] ?? "";
@@ -74,16 +81,18 @@ function DeadLetterTopic({ queue }: { queue: Queue }) {
   );
 }
 
-/** Returns the request for the fields that were edited, or undefined if there are none. An empty field restores the default. */
+/** Returns the request for the edited fields, or undefined if there are none or one is invalid. An empty field restores the default. */
 function changeOf(configs: Queue["configs"], edits: Record<string, string>): GroupConfigChange | undefined {
   const edited = Object.entries(edits).filter(([key, text]) => text.trim() !== textOf(configs, key));
   if (edited.length === 0) return undefined;
 
   const change = { set: {} as Record<string, string>, unset: [] as string[], deadLetterTopic: "" };
   for (const [key, text] of edited) {
-    if (!text.trim()) change.unset.push(key);
-    else if (key === keys.topic) change.deadLetterTopic = text;
-    else change.set[key] = parseAmount(text.trim(), unitOf(key));
+    const { value, error } = read(text, parserOf(key));
+    if (error) return undefined;
+    if (!value) change.unset.push(key);
+    else if (key === keys.topic) change.deadLetterTopic = value;
+    else change.set[key] = value;
   }
   return change;
 }
@@ -113,6 +122,7 @@ export function QueueSettingsDialog({ group, queue, onClose, onDone }: DialogPro
       onClose={onClose}
       onDone={onDone}
       fields={["deadLetterTopic", ...amounts.map(({ key }) => `configs.${key}`)]}
+      waiting="Change a setting."
       change={body && { method: "PATCH", path: api(id, `/groups/${seg(group)}/configs`), body }}
     >
       {(dryRun) => (
@@ -120,14 +130,19 @@ export function QueueSettingsDialog({ group, queue, onClose, onDone }: DialogPro
           <div className="fields">
             <Field label="Order" hint="By key, a record waits for earlier ones with its key">
               <select className="input" value={value(keys.order)} onChange={(e) => edit(keys.order, e.target.value)}>
+                {value(keys.order) === "" && <option value="">Not known</option>}
                 <option value="none">None</option>
                 <option value="key">By key</option>
               </select>
             </Field>
             {amounts.map(({ key, label, hint }) => (
-              <Field key={key} label={label} hint={hint} error={fieldError(dryRun, `configs.${key}`)}>
-                <input className="input" value={value(key)} onChange={(e) => edit(key, e.target.value)} />
-              </Field>
+              <TextField
+                key={key}
+                label={label}
+                hint={hint}
+                input={inputOf(value(key), (text) => edit(key, text), parserOf(key))}
+                error={fieldError(dryRun, `configs.${key}`)}
+              />
             ))}
           </div>
           <Field

@@ -2,12 +2,16 @@ import { useState } from "react";
 import { seg } from "../../api/client.ts";
 import type { Group, Reset, ResetResult, ResetTo } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
-import { count, plural } from "../../lib/format.ts";
+import { count, exactTime, plural, type Zone } from "../../lib/format.ts";
 import { amount } from "../../lib/order.ts";
+import { type Parsed, parseAge, parseOffset, parseSigned, valid } from "../../lib/parse.ts";
+import { parseTime } from "../../lib/parseTime.ts";
+import { useSettings } from "../../lib/settings.ts";
 import { ChangeDialog, fieldError, type DryRun } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
+import { type Input, TextField, useInput } from "../../parts/TextField.tsx";
 import { TimeInput } from "../../parts/TimeInput.tsx";
 import { TopicInput } from "../../parts/TopicInput.tsx";
 import { parseOffsetList, parsePartitionList } from "./offsetList.ts";
@@ -26,7 +30,7 @@ const strategies: [ResetTo, string][] = [
 const hints: Partial<Record<ResetTo, string>> = {
   offset: "The next offset to consume in each selected partition",
   shift: "Negative values rewind; positive values skip records",
-  duration: "For example 30s, 15m, 2h or 7d",
+  duration: "For example 30s, 15m, 1h30m or 7d",
   group: "Group ID",
   plan: "One topic,partition,offset per line",
 };
@@ -45,16 +49,17 @@ export function ResetDialog({ group: existing, topic: initialTopic = "", onClose
   const [groupId, setGroupId] = useState("");
   const [to, setTo] = useState<ResetTo>("earliest");
   const [topic, setTopic] = useState(initialTopic);
-  const [partitions, setPartitions] = useState("");
-  const [value, setValue] = useState("");
+  const partitions = useInput(parsePartitionList);
+  const { zone } = useSettings();
+  const value = useInput((text) => parseTarget(to, text, zone));
 
   const group = existing?.name ?? groupId;
   const topics = [...new Set(existing?.offsets.map((o) => o.topic))];
-  const reset = resetOf(to, value);
-  // The field for partitions is hidden without a topic.
-  const selected = parsePartitionList(topic ? partitions : "");
-  const scope = topic ? [{ topic, partitions: selected.partitions }] : [];
-  const body: Reset | undefined = group === "" || selected.error ? undefined : reset && { ...reset, scope };
+  const reset = takesValue(to) ? value.value : { to };
+  // A list names its own partitions. The fields that do not apply are hidden.
+  const scoped = to !== "plan" && topic !== "";
+  const scope = scoped ? [{ topic, partitions: partitions.value ?? [] }] : [];
+  const body: Reset | undefined = group && reset && (!scoped || valid(partitions)) ? { ...reset, scope } : undefined;
 
   return (
     <ChangeDialog<ResetResult>
@@ -81,26 +86,24 @@ export function ResetDialog({ group: existing, topic: initialTopic = "", onClose
                 />
               </Field>
             )}
-            <Field label="Topic" hint="Can be a topic that the group has not consumed yet">
-              <TopicInput
-                value={topic}
-                onChange={setTopic}
-                first={topics}
-                placeholder={topics.length > 0 ? "All consumed topics" : "orders"}
-              />
-            </Field>
-            {topic && (
-              <Field label="Partitions" hint="Leave empty for all partitions" error={selected.error}>
-                <input className="input" placeholder="0, 1, 2" value={partitions} onChange={(e) => setPartitions(e.target.value)} />
+            {to !== "plan" && (
+              <Field label="Topic" hint="Can be a topic that the group has not consumed yet">
+                <TopicInput
+                  value={topic}
+                  onChange={setTopic}
+                  first={topics}
+                  placeholder={topics.length > 0 ? "All consumed topics" : "orders"}
+                />
               </Field>
             )}
+            {scoped && <TextField label="Partitions" hint="Leave empty for all partitions" placeholder="0, 1, 2" input={partitions} />}
             <Field label="Reset to">
               <select
                 className="input"
                 value={to}
                 onChange={(e) => {
                   setTo(e.target.value as ResetTo);
-                  setValue("");
+                  value.setText("");
                 }}
               >
                 {strategies.map(([strategy, text]) => (
@@ -110,9 +113,10 @@ export function ResetDialog({ group: existing, topic: initialTopic = "", onClose
                 ))}
               </select>
             </Field>
-            <Value to={to} value={value} error={valueFields.map((f) => fieldError(dryRun, f)).find(Boolean)} onChange={setValue} />
+            {takesValue(to) && <Value to={to} input={value} error={valueFields.map((f) => fieldError(dryRun, f)).find(Boolean)} />}
           </div>
-          <Preview dryRun={dryRun} />
+          <TargetTime reset={reset} />
+          <ResetPreview dryRun={dryRun} />
         </>
       )}
     </ChangeDialog>
@@ -122,57 +126,55 @@ export function ResetDialog({ group: existing, topic: initialTopic = "", onClose
 /** The request fields whose errors are shown on the Value input. */
 const valueFields = ["offset", "shift", "durationMs", "fromGroup", "offsets"];
 
-function Value({ to, value, error, onChange }: { to: ResetTo; value: string; error?: string; onChange: (value: string) => void }) {
-  if (to === "earliest" || to === "latest" || to === "current") return null;
+const takesValue = (to: ResetTo) => to !== "earliest" && to !== "latest" && to !== "current";
+
+function Value({ to, input, error }: { to: ResetTo; input: Input<Reset>; error?: string }) {
   if (to === "time")
     return (
-      <Field label="Time">
-        <TimeInput value={value} onChange={onChange} />
+      <Field label="Time" error={input.error}>
+        <TimeInput input={input} />
       </Field>
     );
   if (to === "plan")
     return (
-      <Field label="List" error={parseOffsetList(value).error ?? error} hint={hints.plan}>
-        <textarea className="input" rows={4} value={value} onChange={(e) => onChange(e.target.value)} />
+      <Field label="List" error={input.error ?? error} hint={hints.plan}>
+        <textarea className="input" rows={4} value={input.text} onChange={(e) => input.setText(e.target.value)} />
       </Field>
     );
-  return (
-    <Field label="Value" error={error} hint={hints[to]}>
-      <input className="input" data-first value={value} onChange={(e) => onChange(e.target.value)} />
-    </Field>
-  );
+  return <TextField label="Value" input={input} error={error} hint={hints[to]} data-first />;
 }
 
-const unitMs: Record<string, number> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-
-/** Builds the request for a reset strategy and its input. Returns undefined if the input is invalid. */
-function resetOf(to: ResetTo, value: string): Reset | undefined {
-  const text = value.trim();
+/** Parses the value of a reset strategy into its request. */
+function parseTarget(to: ResetTo, text: string, zone: Zone): Parsed<Reset> {
+  const as = (field: keyof Reset, { value, error }: Parsed<unknown>) => (error ? { error } : { value: { to, [field]: value } });
   switch (to) {
     case "offset":
-      return /^\d+$/.test(text) ? { to, offset: text } : undefined;
+      return as("offset", parseOffset(text));
     case "shift":
-      return /^[+-]?\d+$/.test(text) ? { to, shift: text.replace("+", "") } : undefined;
+      return as("shift", parseSigned(text));
     case "time":
-      return text ? { to, timestamp: text } : undefined;
-    case "duration": {
-      const [, n, unit] = /^(\d+)\s*([smhd])$/.exec(text) ?? [];
-      return n && unit ? { to, durationMs: String(Number(n) * unitMs[unit]!) } : undefined;
-    }
-    case "group":
-      return text ? { to, fromGroup: text } : undefined;
-    case "plan": {
-      const { offsets } = parseOffsetList(text);
-      return offsets.length > 0 ? { to, offsets } : undefined;
-    }
+      return as("timestamp", parseTime(text, zone));
+    case "duration":
+      return as("durationMs", parseAge(text));
+    case "plan":
+      return as("offsets", parseOffsetList(text));
     default:
-      return { to };
+      return as("fromGroup", { value: text });
   }
+}
+
+/** States the time that a reset goes to, if it goes to one. */
+function TargetTime({ reset }: { reset?: Reset }) {
+  if (reset?.timestamp) return <p>The group will start at {exactTime(Number(reset.timestamp))}.</p>;
+  if (!reset?.durationMs) return null;
+  const seconds = Math.floor(Math.max(0, Date.now() - Number(reset.durationMs)) / 1000);
+  return <p>If you reset now, the group will start at {exactTime(seconds * 1000)}.</p>;
 }
 
 const signed = (change: string) => (change.startsWith("-") || change === "0" ? count(change) : `+${count(change)}`);
 
-function Preview({ dryRun }: { dryRun: DryRun<ResetResult> }) {
+/** Shows the offsets before and after a reset, and why it is not possible now. */
+export function ResetPreview({ dryRun }: { dryRun: DryRun<ResetResult> }) {
   const result = dryRun.result;
   if (!result) return null;
 

@@ -4,10 +4,12 @@ import type { GroupOffset, Reset, ResetResult } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { oneLine } from "../../lib/message.ts";
 import { amount } from "../../lib/order.ts";
+import { parseOffset, valid } from "../../lib/parse.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
+import { TextField, useInput } from "../../parts/TextField.tsx";
 import { TopicInput } from "../../parts/TopicInput.tsx";
 
 interface Props {
@@ -21,9 +23,9 @@ interface Props {
 export function SkipDialog({ group, at: { topic, partition, committed }, onClose, onDone }: Props) {
   const { id } = useCluster();
   const [from] = useState(committed!); // not updated, so that the server can tell if the group has moved on
-  const [through, setThrough] = useState("");
+  const through = useInput(parseOffset);
   const [deadLetterTopic, setDeadLetterTopic] = useState("");
-  const body: Reset = { to: "skip", skip: { topic, partition, from, through: through || undefined, deadLetterTopic } };
+  const body: Reset = { to: "skip", skip: { topic, partition, from, through: through.value, deadLetterTopic } };
 
   return (
     <ChangeDialog<ResetResult>
@@ -34,7 +36,7 @@ export function SkipDialog({ group, at: { topic, partition, committed }, onClose
       onClose={onClose}
       onDone={onDone}
       fields={["through"]}
-      change={{ method: "POST", path: api(id, `/groups/${seg(group)}/reset`), body }}
+      change={valid(through) ? { method: "POST", path: api(id, `/groups/${seg(group)}/reset`), body } : undefined}
     >
       {(dryRun) => (
         <>
@@ -43,9 +45,13 @@ export function SkipDialog({ group, at: { topic, partition, committed }, onClose
             time to time. The consumer's log usually names it.
           </p>
           <div className="fields">
-            <Field label="Skip through offset" hint="Leave empty to skip one record" error={fieldError(dryRun, "through")}>
-              <input className="input" data-first value={through} onChange={(e) => setThrough(e.target.value.replace(/\D/g, ""))} />
-            </Field>
+            <TextField
+              label="Skip through offset"
+              hint="Leave empty to skip one record"
+              input={through}
+              error={fieldError(dryRun, "through")}
+              data-first
+            />
             <Field label="Dead-letter topic" hint="Optional. An existing topic that gets a copy, which can be redriven.">
               <TopicInput value={deadLetterTopic} onChange={setDeadLetterTopic} />
             </Field>

@@ -5,14 +5,19 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { plural } from "../../lib/format.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Note } from "../../parts/Status.tsx";
+import { ResetPreview } from "./ResetDialog.tsx";
 
 /** Offers to restore the committed offsets from before a reset. */
 export function UndoReset({ group, result, onGone }: { group: string; result: ResetResult; onGone: () => void }) {
   const { id } = useCluster();
   const [confirming, setConfirming] = useState(false);
 
-  const body: Reset = { to: "plan", offsets: result.undo };
-  if (result.undo.length === 0) return null;
+  // With from, the server refuses to rewind a group that has committed since the reset.
+  const offsets = result.partitions.flatMap(({ topic, partition, before, after, problem }) =>
+    before === null || problem ? [] : [{ topic, partition, offset: before, from: after }],
+  );
+  const body: Reset = { to: "plan", offsets };
+  if (offsets.length === 0) return null;
 
   return (
     <>
@@ -28,14 +33,21 @@ export function UndoReset({ group, result, onGone }: { group: string; result: Re
         </span>
       </Note>
       {confirming && (
-        <ChangeDialog
+        <ChangeDialog<ResetResult>
           title={`Undo offset reset of ${group}`}
           action="Undo"
+          danger
+          wide
           onClose={() => setConfirming(false)}
           onDone={onGone}
           change={{ method: "POST", path: api(id, `/groups/${seg(group)}/reset`), body }}
         >
-          <p>The committed offsets of {plural(result.undo.length, "partition")} will be restored to their previous values.</p>
+          {(dryRun) => (
+            <>
+              <p>The committed offsets of {plural(offsets.length, "partition")} will be restored to their previous values.</p>
+              <ResetPreview dryRun={dryRun} />
+            </>
+          )}
         </ChangeDialog>
       )}
     </>

@@ -3,19 +3,20 @@ import { test } from "node:test";
 import { parseOffsetList, parsePartitionList } from "./offsetList.ts";
 
 test("blank lines and padding are ignored", () => {
-  assert.deepEqual(parseOffsetList("\n orders , 1, 42\r\n\n"), { offsets: [{ topic: "orders", partition: 1, offset: "42" }] });
+  assert.deepEqual(parseOffsetList("\n orders , 1, 42\r\n\n"), { value: [{ topic: "orders", partition: 1, offset: "42" }] });
 });
 
 test("a malformed line rejects the whole list", () => {
-  for (const line of ["orders,1", "orders,1,1,000", "orders,x,7", "orders,1,7x", "topic,partition,offset"]) {
-    const { offsets, error } = parseOffsetList(`orders,0,5\n\n${line}`);
-    assert.deepEqual(offsets, [], line);
+  for (const line of ["orders,1", "orders,1,1,000", "orders,x,7", "orders,1,7x", "topic,partition,offset", "orders,0,6"]) {
+    const { value, error } = parseOffsetList(`orders,0,5\n\n${line}`);
+    assert.equal(value, undefined, line);
     assert.match(error ?? "", /^Line 3 /, line);
   }
 });
 
 test("a malformed partition number is an error", () => {
-  assert.deepEqual(parsePartitionList(" 0, 2 11"), { partitions: [0, 2, 11] });
-  assert.deepEqual(parsePartitionList(""), { partitions: [] });
+  assert.deepEqual(parsePartitionList("0, 2 11"), { value: [0, 2, 11] });
+  assert.match(parsePartitionList("1,000").error ?? "", /^000 /);
+  assert.match(parsePartitionList(",").error ?? "", /^An empty entry /);
   assert.match(parsePartitionList("0, 1-3").error ?? "", /^1-3 /);
 });

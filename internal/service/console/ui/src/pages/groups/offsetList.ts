@@ -1,24 +1,32 @@
-import type { Reset } from "../../api/types.ts";
+import type { PlannedOffset } from "../../api/types.ts";
+import { type Parsed, parseSigned } from "../../lib/parse.ts";
 
-/** Parses one topic,partition,offset per line, and skips blank lines. If a line is malformed, it returns an error and no offsets. */
-export function parseOffsetList(text: string): { offsets: NonNullable<Reset["offsets"]>; error?: string } {
-  const offsets = [];
+/** Parses one topic,partition,offset per line, and skips blank lines. */
+export function parseOffsetList(text: string): Parsed<PlannedOffset[]> {
+  const offsets = new Map<string, PlannedOffset>();
   for (const [i, line] of text.split("\n").entries()) {
     if (line.trim() === "") continue;
 
     const fields = line.split(",").map((field) => field.trim());
-    const [topic = "", partition = "", offset = ""] = fields;
-    const valid = fields.length === 3 && /^\d+$/.test(partition) && /^-?\d+$/.test(offset);
-    if (!valid) return { offsets: [], error: `Line ${i + 1} must be a topic, a partition number and an offset, such as orders,0,42.` };
-    offsets.push({ topic, partition: Number(partition), offset });
+    const [topic = "", partition = "", offsetText = ""] = fields;
+    const offset = parseSigned(offsetText).value;
+    if (fields.length !== 3 || !isPartition(partition) || !offset)
+      return { error: `Line ${i + 1} must be a topic, a partition number and an offset, such as orders,0,42.` };
+
+    const name = `${topic}-${partition}`;
+    if (offsets.has(name)) return { error: `Line ${i + 1} repeats ${name}.` };
+    offsets.set(name, { topic, partition: Number(partition), offset });
   }
-  return { offsets };
+  return { value: [...offsets.values()] };
 }
 
-/** Parses partition numbers that are separated by commas or spaces. If one is malformed, it returns an error and no partitions. */
-export function parsePartitionList(text: string): { partitions: number[]; error?: string } {
-  const words = text.split(/[\s,]+/).filter(Boolean);
-  const malformed = words.find((word) => !/^\d+$/.test(word));
-  if (malformed) return { partitions: [], error: `${malformed} is not a partition number. List them like 0, 1, 2.` };
-  return { partitions: words.map(Number) };
+/** Parses partition numbers that are separated by commas or spaces. */
+export function parsePartitionList(text: string): Parsed<number[]> {
+  const words = text.split(/\s*,\s*|\s+/);
+  const malformed = words.find((word) => !isPartition(word));
+  if (malformed === undefined) return { value: words.map(Number) };
+  return { error: `${malformed || "An empty entry"} is not a partition number. List them like 0, 1, 2.` };
 }
+
+/** Leading zeros are refused, so that 1,000 does not select partitions 1 and 0. */
+const isPartition = (word: string) => /^(0|[1-9]\d{0,8})$/.test(word);

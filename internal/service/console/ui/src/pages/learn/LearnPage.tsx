@@ -109,7 +109,12 @@ function CustomNames({ names, set }: { names: Names; set: (patch: Record<string,
       >
         {(["topic", "group", "key"] as const).map((field) => (
           <Field key={field} label={field}>
-            <input className="input" value={draft[field]} onChange={(e) => setDraft({ ...draft, [field]: e.target.value })} />
+            <input
+              className="input"
+              required
+              value={draft[field]}
+              onChange={(e) => setDraft({ ...draft, [field]: e.target.value.trim() })}
+            />
           </Field>
         ))}
         <button type="submit" className="btn">

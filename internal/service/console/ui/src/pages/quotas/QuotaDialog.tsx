@@ -1,10 +1,13 @@
 import { useState } from "react";
 import type { Quota, QuotaChange, QuotaEntity, QuotaKey } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
-import { formatAmount, parseAmount } from "../../lib/units.ts";
+import { type Parser, parseName, parseUser, valid } from "../../lib/parse.ts";
+import { formatAmount } from "../../lib/units.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
-import { describeEntity, isByteRate, quotaKeys, quotaKinds } from "./quotas.ts";
+import { Note } from "../../parts/Status.tsx";
+import { inputOf, TextField, useInput } from "../../parts/TextField.tsx";
+import { describeEntity, entityParts, formatQuota, isByteRate, quotaKeys, quotaKinds, quotaValue } from "./quotas.ts";
 
 type Part = keyof QuotaEntity;
 
@@ -21,37 +24,50 @@ const nameFields: Record<Part, { label: string; hint: string }> = {
   ip: { label: "IP address", hint: "Leave empty for the default, which applies to each address separately" },
 };
 
-const unitOf = (key: QuotaKey) => (isByteRate(key) ? "bytes" : undefined);
+/** Other tools write the default as * or <default>, which would be stored as a name. */
+const orDefault =
+  (parse: Parser): Parser =>
+  (text) =>
+    text === "*" || text === "<default>" ? { error: "Leave this field empty for the default." } : parse(text);
 
-/** Adds quotas to an entity or, if quota is given, edits its quotas. */
-export function QuotaDialog({ quota, onClose, onDone }: { quota?: Quota; onClose: () => void; onDone: () => void }) {
+interface Props {
+  /** The quota to edit. Without one, the user names the entity. */
+  quota?: Quota;
+  /** The quotas as they are now. */
+  all: Quota[];
+  onClose: () => void;
+  onDone: () => void;
+}
+
+/** Sets and removes the quotas of an entity. The fields that the user has not edited show its current quotas. */
+export function QuotaDialog({ quota, all, onClose, onDone }: Props) {
   const { id } = useCluster();
   const [scope, setScope] = useState("User");
-  const [names, setNames] = useState<Record<Part, string>>({ user: "", clientId: "", ip: "" });
-  const [texts, setTexts] = useState<Partial<Record<QuotaKey, string>>>(() =>
-    Object.fromEntries((quota?.values ?? []).map((v) => [v.key, formatAmount(String(v.value), unitOf(v.key)) ?? String(v.value)])),
-  );
+  const names = { user: useInput(orDefault(parseUser)), clientId: useInput(orDefault(parseName)), ip: useInput(orDefault(parseName)) };
+  const [edits, setEdits] = useState<Partial<Record<QuotaKey, string>>>({});
 
   const parts = scopes[scope] ?? [];
-  const entity: QuotaEntity = quota?.entity ?? Object.fromEntries(parts.map((part) => [part, names[part]]));
+  const named = valid(...parts.map((part) => names[part]));
+  const entity: QuotaEntity = quota?.entity ?? Object.fromEntries(parts.map((part) => [part, names[part].value ?? ""]));
+  const existing = all.find((q) => named && entityParts.every(([part]) => (q.entity[part] ?? null) === (entity[part] ?? null)));
 
   const fields = quotaKeys
     // The connection rate is the only quota of an IP address, and applies to no other entity.
     .filter((key) => (key === "connection_creation_rate") === (typeof entity.ip === "string"))
     .map((key) => {
-      const text = texts[key]?.trim() ?? "";
-      const value = text ? Number(parseAmount(text, unitOf(key))) : undefined;
-      const invalid = value !== undefined && !(Number.isFinite(value) && value > 0);
-      return { key, value, invalid, before: quota?.values.find((v) => v.key === key)?.value };
+      const before = existing?.values.find((v) => v.key === key)?.value;
+      const exact = String(before ?? "");
+      const text = edits[key] ?? formatAmount(exact, isByteRate(key) ? "bytes" : undefined) ?? exact;
+      return { key, before, ...inputOf(text, (edit) => setEdits({ ...edits, [key]: edit }), quotaValue(key)) };
     });
 
-  const changed = fields.filter((f) => f.value !== f.before);
+  const changed = fields.filter((f) => !f.error && f.value !== f.before);
   const body: QuotaChange = {
     entity,
     set: changed.flatMap(({ key, value }) => (value === undefined ? [] : [{ key, value }])),
     remove: changed.filter((f) => f.value === undefined).map((f) => f.key),
   };
-  const complete = changed.length > 0 && !fields.some((f) => f.invalid);
+  const complete = changed.length > 0 && named && valid(...fields);
 
   return (
     <ChangeDialog
@@ -60,6 +76,7 @@ export function QuotaDialog({ quota, onClose, onDone }: { quota?: Quota; onClose
       checkRisks
       onClose={onClose}
       onDone={onDone}
+      waiting={existing ? "Change a quota." : "Enter a quota."}
       change={complete ? { method: "POST", path: api(id, "/quotas"), body } : undefined}
     >
       {!quota && (
@@ -72,28 +89,29 @@ export function QuotaDialog({ quota, onClose, onDone }: { quota?: Quota; onClose
             </select>
           </Field>
           {parts.map((part) => (
-            <Field key={part} {...nameFields[part]}>
-              <input
-                className="input"
-                autoComplete="off"
-                value={names[part]}
-                onChange={(e) => setNames({ ...names, [part]: e.target.value })}
-              />
-            </Field>
+            <TextField key={part} {...nameFields[part]} input={names[part]} />
           ))}
         </>
       )}
-      {fields.map(({ key, invalid }) => (
-        <Field key={key} label={quotaKinds[key].name} hint={quotaKinds[key].hint} error={invalid ? "Enter a positive number." : undefined}>
-          <input
-            className="input"
-            autoComplete="off"
-            placeholder="Not set"
-            value={texts[key] ?? ""}
-            onChange={(e) => setTexts({ ...texts, [key]: e.target.value })}
-          />
-        </Field>
+      {fields.map((field) => (
+        <TextField
+          key={field.key}
+          label={quotaKinds[field.key].name}
+          hint={quotaKinds[field.key].hint}
+          placeholder="Not set"
+          input={field}
+        />
       ))}
+      {!quota &&
+        changed.map(
+          ({ key, before, value }) =>
+            before !== undefined && (
+              <Note key={key} level="warning">
+                {quotaKinds[key].name} of {describeEntity(entity)} is already {formatQuota(key, before)}. Saving{" "}
+                {value === undefined ? "removes" : "replaces"} it.
+              </Note>
+            ),
+        )}
     </ChangeDialog>
   );
 }

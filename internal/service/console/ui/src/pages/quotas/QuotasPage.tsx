@@ -23,6 +23,10 @@ export default function QuotasPage() {
   // The open editor. Without a quota, it adds one.
   const [editing, setEditing] = useState<{ quota?: Quota }>();
   const [deleting, setDeleting] = useState<Quota>();
+  const edit = (quota?: Quota) => {
+    loaded.reload(); // the editor starts from the current quotas
+    setEditing({ quota });
+  };
   const unavailable = denied("cluster", "ALTER_CONFIGS");
 
   // A finding links to one quota. If that has been deleted since, all are shown.
@@ -35,7 +39,7 @@ export default function QuotasPage() {
     <Page
       title="Quotas"
       actions={
-        <button type="button" className="btn primary" {...disabledBy(unavailable)} onClick={() => setEditing({})}>
+        <button type="button" className="btn primary" {...disabledBy(unavailable)} onClick={() => edit()}>
           Add quota…
         </button>
       }
@@ -55,7 +59,7 @@ export default function QuotasPage() {
             >
               <DataTable
                 label="Quotas"
-                columns={quotaColumns(unavailable, (quota) => setEditing({ quota }), setDeleting)}
+                columns={quotaColumns(unavailable, edit, setDeleting)}
                 total={shown.length}
                 row={(i) => shown[i]}
                 rowKey={(q) => JSON.stringify(q.entity)}
@@ -73,7 +77,7 @@ export default function QuotasPage() {
           </>
         )}
       </Show>
-      {editing && <QuotaDialog quota={editing.quota} onClose={() => setEditing(undefined)} onDone={loaded.reload} />}
+      {editing && <QuotaDialog quota={editing.quota} all={all} onClose={() => setEditing(undefined)} onDone={loaded.reload} />}
       {deleting && (
         <ChangeDialog
           title={`Delete quotas of ${describeEntity(deleting.entity)}`}

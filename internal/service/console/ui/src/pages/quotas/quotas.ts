@@ -1,5 +1,7 @@
 import type { QuotaEntity, QuotaKey } from "../../api/types.ts";
 import { bytes } from "../../lib/format.ts";
+import type { Parser } from "../../lib/parse.ts";
+import { parseAmount, parseDecimal } from "../../lib/units.ts";
 
 /** The name of each quota, and a hint for its input. */
 export const quotaKinds: Record<QuotaKey, { name: string; hint: string }> = {
@@ -21,6 +23,16 @@ export function formatQuota(key: QuotaKey, value: number): string {
 
   const number = value >= 100 ? Math.round(value) : Number(value.toPrecision(3));
   return key === "request_percentage" ? `${number}%` : `${number}/s`;
+}
+
+/** Returns the parser of a quota's values. */
+export function quotaValue(key: QuotaKey): Parser<number> {
+  return (text) => {
+    if (text === "unlimited") return { value: Number.MAX_VALUE };
+    const amount = text.replace(key === "request_percentage" ? / ?%$/ : / ?\/s$/i, "");
+    const value = parseDecimal(parseAmount(amount, isByteRate(key) ? "bytes" : undefined));
+    return value && Number.isFinite(value) ? { value } : { error: `Enter a positive number. ${quotaKinds[key].hint}.` };
+  };
 }
 
 /** The components of an entity, with their names. */

@@ -2,6 +2,7 @@ import { useState } from "react";
 import { useLocation } from "wouter";
 import type { NewSchema, PayloadPart, Registered, SchemaReference, SchemaType } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
+import { integer, maxInt, read } from "../../lib/parse.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Check, Field } from "../../parts/Field.tsx";
 import { Icon } from "../../parts/Icon.tsx";
@@ -35,11 +36,15 @@ export function RegisterDialog({ template, onClose, onDone, ...given }: Props) {
   const [name, setName] = useState("");
   const [type, setType] = useState<SchemaType>(template?.type ?? "AVRO");
   const [text, setText] = useState(template ? formatted(template.schema) : "");
-  const [references, setReferences] = useState(template?.references ?? []);
+  const [references, setReferences] = useState((template?.references ?? []).map((r) => ({ ...r, version: String(r.version) })));
   const [normalize, setNormalize] = useState(false);
 
   const subject = given.subject ?? name.trim();
-  const schema: SchemaText = { type, schema: text, references: references.filter((r) => r.name || r.subject) };
+  const used = references
+    .map((r) => ({ name: r.name.trim(), subject: r.subject.trim(), version: Number(versionOf(r).value) }))
+    .filter((r) => r.name || r.subject);
+  const referencesValid = used.every((r) => !Number.isNaN(r.version));
+  const schema: SchemaText = { type, schema: text, references: used };
   const body: NewSchema = { ...schema, normalize };
   // A subject that has a serializer's default name tells which topic and part to check.
   const [, namedTopic, namedPart] = /^(.+)-(key|value)$/.exec(subject) ?? [];
@@ -56,7 +61,9 @@ export function RegisterDialog({ template, onClose, onDone, ...given }: Props) {
         onDone?.();
         setTimeout(() => navigate(to.subject(id, subject, result.version)));
       }}
-      change={subject && text.trim() ? { method: "POST", path: `${subjectPath(id, subject)}/versions`, body } : undefined}
+      change={
+        subject && text.trim() && referencesValid ? { method: "POST", path: `${subjectPath(id, subject)}/versions`, body } : undefined
+      }
     >
       {(dryRun) => (
         <>
@@ -88,11 +95,12 @@ export function RegisterDialog({ template, onClose, onDone, ...given }: Props) {
             />
           </Field>
           <References references={references} onChange={setReferences} />
+          {!referencesValid && <Note level="bad">Enter the version of each reference as a whole number.</Note>}
           <div className="row">
             <button
               type="button"
               className="btn small"
-              onClick={() => setReferences([...references, { name: "", subject: "", version: 1 }])}
+              onClick={() => setReferences([...references, { name: "", subject: "", version: "1" }])}
             >
               <Icon name="plus" size={14} /> Add reference
             </button>
@@ -131,8 +139,13 @@ function Verdict({ result }: { result: Registered }) {
   );
 }
 
-function References({ references, onChange }: { references: SchemaReference[]; onChange: (references: SchemaReference[]) => void }) {
-  const update = (i: number, patch: Partial<SchemaReference>) => onChange(references.map((r, j) => (j === i ? { ...r, ...patch } : r)));
+/** A reference as it is typed. */
+type ReferenceText = Record<keyof SchemaReference, string>;
+
+const versionOf = (reference: ReferenceText) => read(reference.version, integer(-1, maxInt)); // -1 is the latest
+
+function References({ references, onChange }: { references: ReferenceText[]; onChange: (references: ReferenceText[]) => void }) {
+  const update = (i: number, patch: Partial<ReferenceText>) => onChange(references.map((r, j) => (j === i ? { ...r, ...patch } : r)));
   return references.map((reference, i) => (
     <div key={i} className={css.reference} role="group" aria-label={`Reference ${i + 1}`}>
       <input
@@ -153,8 +166,9 @@ function References({ references, onChange }: { references: SchemaReference[]; o
         aria-label="Referenced version"
         placeholder="Version"
         inputMode="numeric"
-        value={reference.version || ""}
-        onChange={(e) => update(i, { version: Number.parseInt(e.target.value, 10) || 0 })}
+        aria-invalid={!versionOf(reference).value || undefined}
+        value={reference.version}
+        onChange={(e) => update(i, { version: e.target.value })}
       />
       <button
         type="button"

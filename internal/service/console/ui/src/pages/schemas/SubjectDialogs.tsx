@@ -32,6 +32,7 @@ export function CompatibilityDialog({ subject, current, global, onClose, onDone 
       action="Save"
       onClose={onClose}
       onDone={onDone}
+      waiting="Select another level."
       change={level === current ? undefined : { method: "PATCH", path, body }}
     >
       <Field label="Compatibility level" hint={effective && levels[effective]}>

@@ -3,6 +3,7 @@ import { seg } from "../../api/client.ts";
 import type { MetricsSubscription, Telemetry } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { duration } from "../../lib/format.ts";
+import { integer, parseMs } from "../../lib/parse.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
@@ -10,6 +11,7 @@ import { Field } from "../../parts/Field.tsx";
 import { Section } from "../../parts/Page.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { sameInEveryRow } from "../../parts/Sorting.tsx";
+import { TextField, useInput } from "../../parts/TextField.tsx";
 
 const newSubscription: MetricsSubscription = { name: "", metrics: ["*"], intervalMs: 30000, match: [] };
 
@@ -115,17 +117,22 @@ const entries = (text: string) =>
     .map((entry) => entry.trim())
     .filter(Boolean);
 
+function parseInterval(text: string) {
+  const parsed = parseMs(text);
+  return parsed.value ? integer(100, 3_600_000)(parsed.value) : parsed;
+}
+
 function SubscriptionDialog({ from: initial, taken, onClose, onDone }: DialogProps) {
   const { id } = useCluster();
   const [name, setName] = useState(initial.name);
   const [metrics, setMetrics] = useState(initial.metrics.join(", "));
   const [match, setMatch] = useState(initial.match.join(", "));
-  const [intervalMs, setIntervalMs] = useState(String(initial.intervalMs));
+  const interval = useInput(parseInterval, String(initial.intervalMs));
 
   // Creating and editing are the same request, so the server would overwrite a subscription of the same name.
   const exists = !initial.name && taken.includes(name);
-  const body: MetricsSubscription = { name, metrics: entries(metrics), match: entries(match), intervalMs: Number(intervalMs) };
-  const complete = name && !exists && /^\d{1,9}$/.test(intervalMs);
+  const body: MetricsSubscription = { name, metrics: entries(metrics), match: entries(match), intervalMs: Number(interval.value) };
+  const complete = name && !exists && interval.value;
 
   return (
     <ChangeDialog
@@ -157,9 +164,7 @@ function SubscriptionDialog({ from: initial, taken, onClose, onDone }: DialogPro
           >
             <input className="input" autoComplete="off" value={match} onChange={(e) => setMatch(e.target.value)} />
           </Field>
-          <Field label="Interval (ms)" hint="From 100 to 3600000. Clients push at least every five minutes.">
-            <input className="input" inputMode="numeric" value={intervalMs} onChange={(e) => setIntervalMs(e.target.value.trim())} />
-          </Field>
+          <TextField label="Interval (ms)" hint="From 100 to 3600000. Clients push at least every five minutes." input={interval} />
         </>
       )}
     </ChangeDialog>

@@ -4,9 +4,13 @@ import type { DeletedRecords, DeleteRecords, Topic } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count, minus, plural } from "../../lib/format.ts";
 import { amount } from "../../lib/order.ts";
+import { parseOffset } from "../../lib/parse.ts";
+import { parseTime } from "../../lib/parseTime.ts";
+import { useSettings } from "../../lib/settings.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
+import { TextField, useInput } from "../../parts/TextField.tsx";
 import { TimeInput } from "../../parts/TimeInput.tsx";
 
 type Mode = "offset" | "time" | "all";
@@ -15,11 +19,13 @@ type Mode = "offset" | "time" | "all";
 export function DeleteRecordsDialog({ topic, onClose, onDone }: { topic: Topic; onClose: () => void; onDone: () => void }) {
   const { id } = useCluster();
   const [mode, setMode] = useState<Mode>("offset");
-  const [partition, setPartition] = useState("0");
-  const [offset, setOffset] = useState("");
-  const [when, setWhen] = useState("");
+  const { zone } = useSettings();
+  const [chosen, setChosen] = useState("");
+  const offset = useInput(parseOffset);
+  const when = useInput((text) => parseTime(text, zone));
 
-  const body = bodyOf(mode, partition, offset, when);
+  const partition = mode === "offset" ? chosen || "0" : chosen; // an offset belongs to one partition
+  const body = bodyOf(mode, partition, offset.value, when.value);
   return (
     <ChangeDialog<DeletedRecords>
       title={`Delete records from ${topic.name}`}
@@ -34,14 +40,21 @@ export function DeleteRecordsDialog({ topic, onClose, onDone }: { topic: Topic; 
         <>
           <div className="fields">
             <Field label="Delete">
-              <select className="input" value={mode} onChange={(e) => setMode(e.target.value as Mode)}>
+              <select
+                className="input"
+                value={mode}
+                onChange={(e) => {
+                  setMode(e.target.value as Mode);
+                  if (e.target.value === "all") setChosen("");
+                }}
+              >
                 <option value="offset">Before an offset</option>
                 <option value="time">Before a time</option>
                 <option value="all">All records</option>
               </select>
             </Field>
             <Field label="Partition">
-              <select className="input" value={partition} onChange={(e) => setPartition(e.target.value)}>
+              <select className="input" value={partition} onChange={(e) => setChosen(e.target.value)}>
                 {mode !== "offset" && <option value="">All</option>}
                 {topic.partitionList.map((p) => (
                   <option key={p.partition}>{p.partition}</option>
@@ -49,16 +62,15 @@ export function DeleteRecordsDialog({ topic, onClose, onDone }: { topic: Topic; 
               </select>
             </Field>
             {mode === "offset" && (
-              <Field label="First offset to keep" error={fieldError(dryRun, "offset")}>
-                <input className="input" inputMode="numeric" data-first value={offset} onChange={(e) => setOffset(e.target.value)} />
-              </Field>
+              <TextField label="First offset to keep" input={offset} error={fieldError(dryRun, "offset")} inputMode="numeric" data-first />
             )}
             {mode === "time" && (
-              <Field label="Time">
-                <TimeInput value={when} onChange={setWhen} />
+              <Field label="Time" error={when.error}>
+                <TimeInput input={when} />
               </Field>
             )}
           </div>
+          {mode === "time" && when.value && <p>Records before this time will be deleted: {when.meaning}.</p>}
           {dryRun.result?.partitions.some((p) => !p.problem) && (
             <PlainTable
               label="Records to delete"
@@ -88,13 +100,11 @@ export function DeleteRecordsDialog({ topic, onClose, onDone }: { topic: Topic; 
 }
 
 /** Returns the request, or undefined while the form is incomplete. An empty partition stands for all of them. */
-function bodyOf(mode: Mode, partition: string, offset: string, when: string): DeleteRecords | undefined {
+function bodyOf(mode: Mode, partition: string, offset?: string, when?: string): DeleteRecords | undefined {
   const partitions = partition === "" ? [] : [Number(partition)];
   switch (mode) {
     case "offset":
-      return /^-?\d+$/.test(offset) && partition !== ""
-        ? { offsets: [{ partition: Number(partition), offset }], partitions: [] }
-        : undefined;
+      return offset ? { offsets: [{ partition: Number(partition), offset }], partitions: [] } : undefined;
     case "time":
       return when ? { timestamp: when, partitions } : undefined;
     case "all":

@@ -1,9 +1,10 @@
 import type { ReactNode } from "react";
 import { bytes } from "../../lib/format.ts";
 import { Icon } from "../../parts/Icon.tsx";
+import { Note } from "../../parts/Status.tsx";
 import css from "./Messages.module.css";
 import { bytesOfPart, emptyPart, type Part } from "./part.ts";
-import type { DraftHeader } from "./produceDraft.ts";
+import { type DraftHeader, headerProblem } from "./produceDraft.ts";
 
 interface Props {
   headers: DraftHeader[];
@@ -15,6 +16,7 @@ interface Props {
 /** Edits the headers of a record to produce. */
 export function HeaderFields({ headers, onChange, children }: Props) {
   const replace = (i: number, entry: DraftHeader) => onChange(headers.map((header, j) => (j === i ? entry : header)));
+  const problem = headers.map(headerProblem).find(Boolean);
 
   return (
     <div className="stack tight">
@@ -26,6 +28,7 @@ export function HeaderFields({ headers, onChange, children }: Props) {
             <input
               className="input"
               aria-label="Header name"
+              aria-invalid={(!header.name.trim() && Boolean(headerProblem(header))) || undefined}
               placeholder="header"
               value={header.name}
               disabled={header.value.long !== undefined}
@@ -66,6 +69,7 @@ export function HeaderFields({ headers, onChange, children }: Props) {
           </div>
         );
       })}
+      {problem && <Note level="bad">{problem}</Note>}
       <div className={css.panelHead}>
         <button type="button" className="btn small" onClick={() => onChange([...headers, { name: "", value: emptyPart }])}>
           <Icon name="plus" size={14} /> Add header

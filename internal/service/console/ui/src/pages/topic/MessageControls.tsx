@@ -1,4 +1,4 @@
-import { type ReactNode, useEffect, useEffectEvent, useState } from "react";
+import type { ReactNode } from "react";
 import type { Deserializer } from "../../api/types.ts";
 import { useCluster } from "../../lib/cluster.ts";
 import { Check, Field } from "../../parts/Field.tsx";
@@ -12,9 +12,11 @@ import css from "./Messages.module.css";
 import { pageSizes, type View } from "./messageQuery.ts";
 import { SearchBox } from "./SearchBox.tsx";
 import { Searches } from "./Searches.tsx";
+import type { useStartInputs } from "./startInputs.ts";
 
 interface Props {
   view: View;
+  inputs: ReturnType<typeof useStartInputs>;
   topic: string;
   partitions: number;
   set: (patch: Record<string, string | null>, replace?: boolean) => void;
@@ -24,7 +26,7 @@ interface Props {
 }
 
 /** The toolbar of the Records tab: start position, search, deserializers, columns and options. */
-export function MessageControls({ view, topic, partitions, set, onRefresh, more }: Props) {
+export function MessageControls({ view, inputs, topic, partitions, set, onRefresh, more }: Props) {
   return (
     <div className={css.controls} role="search" aria-label={`Records in ${topic}`}>
       <select
@@ -39,11 +41,21 @@ export function MessageControls({ view, topic, partitions, set, onRefresh, more 
         <option value="time">From time</option>
         <option value="live">Live</option>
       </select>
-      {view.position === "offset" && <Offset value={view.offset ?? ""} onSet={(v) => set({ offset: v })} />}
+      {view.position === "offset" && (
+        <input
+          className={`input ${css.offset}`}
+          inputMode="numeric"
+          aria-label="Offset"
+          aria-invalid={Boolean(inputs.error) || undefined}
+          placeholder="Offset"
+          value={inputs.offset.text}
+          onChange={(e) => inputs.offset.setText(e.target.value)}
+        />
+      )}
       {view.position === "time" && (
         <span className="row">
-          <TimeInput label="Start time" value={view.timestamp ?? ""} onChange={(ms) => ms && set({ time: ms })} />
-          to <TimeInput label="End time" value={view.until ?? ""} onChange={(ms) => set({ until: ms || null })} />
+          <TimeInput label="Start time" input={inputs.start} />
+          to <TimeInput label="End time" input={inputs.end} />
         </span>
       )}
       <SearchBox q={view.q} filter={view.filter} onSet={set} />
@@ -63,7 +75,7 @@ export function MessageControls({ view, topic, partitions, set, onRefresh, more 
       <Partitions selected={view.partitions} partitions={partitions} set={set} />
       <Options topic={topic} view={view} set={set} />
       <Popover label="Export" name="Export">
-        {more}
+        {inputs.error ?? more}
       </Popover>
       {view.position !== "live" && (
         <button type="button" className="btn quiet" aria-label="Refresh" title="Refresh" onClick={onRefresh}>
@@ -165,30 +177,5 @@ function Partitions({ selected, partitions, set }: { selected: number[] } & Pick
         ))}
       </div>
     </Popover>
-  );
-}
-
-/** An offset input that applies on Enter or after a short debounce. */
-function Offset({ value, onSet }: { value: string; onSet: (value: string) => void }) {
-  const [text, setText] = useState(value);
-  const apply = useEffectEvent(onSet);
-
-  useEffect(() => setText(value), [value]); // the URL can also change by other means, such as the Back button
-  useEffect(() => {
-    if (text === value) return;
-    const timer = setTimeout(() => apply(text), 500);
-    return () => clearTimeout(timer);
-  }, [text, value]);
-
-  return (
-    <input
-      className={`input ${css.offset}`}
-      inputMode="numeric"
-      aria-label="Offset"
-      placeholder="Offset"
-      value={text}
-      onChange={(e) => setText(e.target.value)}
-      onKeyDown={(e) => e.key === "Enter" && onSet(text)}
-    />
   );
 }

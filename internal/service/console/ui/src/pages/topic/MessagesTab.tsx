@@ -5,6 +5,7 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { messageId } from "../../lib/message.ts";
 import { recall } from "../../lib/storage.ts";
 import { useQuery } from "../../lib/url.ts";
+import { Note } from "../../parts/Status.tsx";
 import { CopyDialog } from "./CopyDialog.tsx";
 import { readDeserializers, storeDeserializers } from "./deserializers.ts";
 import { LiveTail } from "./LiveTail.tsx";
@@ -18,6 +19,7 @@ import { MessageScan } from "./MessageScan.tsx";
 import { ProducePanel } from "./ProducePanel.tsx";
 import { ProduceResult } from "./ProduceResult.tsx";
 import { RecordsCommand } from "./RecordsCommand.tsx";
+import { useStartInputs } from "./startInputs.ts";
 
 /** The Records tab of a topic: paged list, search or live tail, next to an open record or the produce form. */
 export function MessagesTab({ topic, partitions }: { topic: string; partitions: number }) {
@@ -30,6 +32,8 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   useEffect(() => {
     if (query.get("valueMessage")) storeDeserializers(id, topic, view.deserializers); // Produce needs a link's type on the other tabs too
   });
+
+  const inputs = useStartInputs(view, setQuery);
 
   const selected = query.get("message") ?? "";
   // Opening a record pushes a history entry; moving between records replaces it.
@@ -53,6 +57,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   const narrow = selected !== "" || producing;
   const listProps = { topic, view, selected, narrow, onOpen: open, onClose: close, written: sent.result, onListed: setListed };
   const list = () => {
+    if (inputs.error) return <Note level="bad">{inputs.error}</Note>;
     if (view.position === "live") return <LiveTail key={listKey} {...listProps} />;
     if (view.q || view.filter) return <MessageScan key={listKey + sent.turn} {...listProps} />;
     return (
@@ -64,6 +69,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
     <div className="stack">
       <MessageControls
         view={view}
+        inputs={inputs}
         topic={topic}
         partitions={partitions}
         set={setQuery}
@@ -92,7 +98,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
           </div>
           <div className="stack">
             {list()}
-            <RecordsCommand topic={topic} query={{ ...apiQuery(view), follow: view.position === "live" }} />
+            {!inputs.error && <RecordsCommand topic={topic} query={{ ...apiQuery(view), follow: view.position === "live" }} />}
           </div>
         </div>
         {producing && (

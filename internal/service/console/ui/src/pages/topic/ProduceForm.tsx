@@ -5,12 +5,14 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { plural } from "../../lib/format.ts";
 import { parseJson } from "../../lib/json.ts";
 import { useLoad } from "../../lib/load.ts";
+import { parseCount } from "../../lib/parse.ts";
 import { describeFailures, itemsOf } from "../../lib/results.ts";
 import { toast } from "../../lib/toast.ts";
 import { type Change, fieldError, rejected, useDryRun } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
 import { Check, Field } from "../../parts/Field.tsx";
 import { Note } from "../../parts/Status.tsx";
+import { inputOf, TextField } from "../../parts/TextField.tsx";
 import { readDeserializers } from "./deserializers.ts";
 import { HeaderFields } from "./HeaderFields.tsx";
 import css from "./Messages.module.css";
@@ -60,7 +62,8 @@ export function ProduceForm({ topic, partitions, template, onSent }: Props) {
     schemaRegistry ? () => patch({ [part]: toggled(draft[part], part, subjects, template) }) : undefined;
 
   const messages = useMemo(() => messagesOf(draft), [draft]);
-  const copies = Math.max(1, Math.floor(Number(draft.copies) || 1));
+  const copiesInput = inputOf(draft.copies, (copies) => patch({ copies }), parseCount);
+  const copies = Number(copiesInput.value ?? 0);
   const total = (messages?.length ?? 0) * copies;
   const problem = total > limits.produceMessages ? `At most ${limits.produceMessages} records per request.` : undefined;
   const body: Produce = { messages: messages ?? [], copies, compression: draft.compression as Compression, protoSubject, valueMessage };
@@ -133,9 +136,12 @@ export function ProduceForm({ topic, partitions, template, onSent }: Props) {
             ))}
           </select>
         </Field>
-        <Field label="Copies" error={problem ?? fieldError(dryRun, "copies")}>
-          <input className="input" inputMode="numeric" value={draft.copies} onChange={(e) => patch({ copies: e.target.value })} />
-        </Field>
+        <TextField
+          label="Copies"
+          input={copiesInput}
+          error={copies === 0 ? "Enter at least 1." : (problem ?? fieldError(dryRun, "copies"))}
+          inputMode="numeric"
+        />
       </div>
       <div className={css.formFoot}>
         {forbidden && <Note level="info">{forbidden}</Note>}

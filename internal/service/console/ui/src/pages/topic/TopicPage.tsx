@@ -5,6 +5,7 @@ import { seg } from "../../api/client.ts";
 import type { Topic } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
 import { bytes, count, plural, rate, retention } from "../../lib/format.ts";
+import { integer, maxInt } from "../../lib/parse.ts";
 import { useQuery } from "../../lib/url.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
@@ -14,6 +15,7 @@ import { NotFound, Page } from "../../parts/Page.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
 import { type Level, Note, Status } from "../../parts/Status.tsx";
 import { Tabs } from "../../parts/Tabs.tsx";
+import { TextField, useInput } from "../../parts/TextField.tsx";
 import { HiddenSizes } from "../../shell/Health.tsx";
 import { AccessCheck } from "../access/AccessCheck.tsx";
 import { OwnClientErrors } from "../access/Denials.tsx";
@@ -150,7 +152,7 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
       )}
       {tab === "partitions" && details && <PartitionsTab topic={details} />}
       {tab === "groups" && <GroupsTab topic={topic} />}
-      {tab === "config" && <ConfigTab topic={topic} />}
+      {tab === "config" && <ConfigTab topic={topic} isProtected={Boolean(details?.protected)} />}
       {tab === "access" && <AccessCheck topic={topic} />}
       {tab === "flow" && <DataFlowTab topic={topic} />}
       {tab === "producers" && <Redirect to={tabUrl("flow")} replace />}
@@ -204,6 +206,7 @@ function Dialogs({ open, topic, onClose, onDeleted }: { open: Open; topic: Topic
   const { id } = useCluster();
   const [, navigate] = useLocation();
   const [value, setValue] = useState("");
+  const total = useInput(integer(topic.partitions + 1, maxInt));
   const path = api(id, `/topics/${seg(topic.name)}`);
 
   switch (open) {
@@ -213,13 +216,15 @@ function Dialogs({ open, topic, onClose, onDeleted }: { open: Open; topic: Topic
           title="Add partitions"
           action="Add"
           onClose={onClose}
-          change={
-            Number(value) > topic.partitions ? { method: "POST", path: `${path}/partitions`, body: { total: Number(value) } } : undefined
-          }
+          change={total.value ? { method: "POST", path: `${path}/partitions`, body: { total: Number(total.value) } } : undefined}
         >
-          <Field label="New partition count" hint={`Currently ${count(topic.partitions)}`}>
-            <input className="input" data-first inputMode="numeric" value={value} onChange={(e) => setValue(e.target.value)} />
-          </Field>
+          <TextField
+            label="New partition count"
+            hint={`Currently ${count(topic.partitions)}`}
+            input={total}
+            data-first
+            inputMode="numeric"
+          />
           <Note level="warning">
             Adding partitions changes the key-to-partition mapping, so new records for a key may go to a different partition. This cannot be
             undone.

@@ -1,4 +1,5 @@
 import type { Isolation, Position } from "../../api/types.ts";
+import { parseSigned, read } from "../../lib/parse.ts";
 import type { Deserializers } from "./deserializers.ts";
 import { splitFields } from "./fieldNames.ts";
 
@@ -39,9 +40,7 @@ export function readView(query: URLSearchParams, remembered: string[] = [], dese
   };
 }
 
-function parseInteger(text: string | null): string | undefined {
-  return text && /^-?\d{1,19}$/.test(text) ? text : undefined;
-}
+const parseInteger = (text: string | null) => read(text ?? "", parseSigned).value;
 
 /** Parses a timestamp into milliseconds. Values large enough to be microseconds or nanoseconds are converted. */
 export function parseTimestamp(text: string | null): string | undefined {

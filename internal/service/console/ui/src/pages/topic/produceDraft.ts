@@ -48,8 +48,15 @@ export function saveDraft(cluster: string, topic: string, draft: Draft): Draft {
   return draft;
 }
 
-/** Converts a draft to records. Returns undefined if a part contains invalid hex or its schema is not selected yet. */
+/** Returns why a header cannot be sent. A row that is entirely blank is left out instead. */
+export function headerProblem({ name, value, kept }: DraftHeader): string | undefined {
+  if (kept === undefined && name.trim() === "" && value.text !== "") return "Enter a name for the header that has a value.";
+  return bytesOfPart(value) === undefined ? `The value of header ${name} must be pairs of hex digits.` : undefined;
+}
+
+/** Converts a draft to records. Returns undefined if a header or a part is invalid, or a part's schema is not selected yet. */
 export function messagesOf(draft: Draft): NewMessage[] | undefined {
+  if (draft.headers.some(headerProblem)) return undefined;
   const parts = [draft.key, draft.value, ...draft.headers.map((h) => h.value)];
   if (parts.some((part) => bytesOfPart(part) === undefined)) return undefined;
   if (parts.some((part) => part.schema && !(part.schema.subject || part.schema.id || part.schema.guid))) return undefined;

@@ -4,9 +4,8 @@ import type { BulkResult, BulkTopics, TopicDefaults } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
-import { parseAmount } from "../../lib/units.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
-import { ConfigLine, unitOf } from "./CreateTopic.tsx";
+import { ConfigLine, readConfig } from "./CreateTopic.tsx";
 
 interface Props {
   action: "purge" | "config";
@@ -17,7 +16,7 @@ interface Props {
 
 const effects = {
   purge: "All records in these topics will be permanently deleted. The topics will be kept, and their offsets will not be reset.",
-  config: "The value will be set on each topic. Other configs are not affected.",
+  config: "The value will be set on each topic. Without a value, each topic reverts to the default. Other configs are not affected.",
 };
 const names = { purge: "Purge", config: "Change config of" };
 
@@ -27,10 +26,11 @@ export function BulkDialog({ action, topics, onClose, onDone }: Props) {
   const [[name, value], setConfig] = useState<[string, string]>(["", ""]);
   const defaults = useLoad(`defaults/${id}`, (signal) => get<TopicDefaults>(api(id, "/topic-defaults"), {}, signal)).data;
 
+  const parsed = readConfig(defaults?.configs ?? [], name, value);
   const body: BulkTopics = { action, topics };
   if (action === "config") {
-    if (value === "") body.unset = [name];
-    else body.set = { [name]: parseAmount(value, unitOf(defaults?.configs, name)) };
+    if (parsed.value === undefined) body.unset = [name];
+    else body.set = { [name]: parsed.value };
   }
 
   const confirmation = topics.length === 1 ? topics[0] : String(topics.length);
@@ -43,7 +43,7 @@ export function BulkDialog({ action, topics, onClose, onDone }: Props) {
       checkRisks={action === "config"}
       confirm={action === "config" ? undefined : confirmation}
       onClose={onClose}
-      change={action === "config" && !name ? undefined : { method: "POST", path: api(id, "/topics/bulk"), body }}
+      change={action === "config" && (!name || parsed.error) ? undefined : { method: "POST", path: api(id, "/topics/bulk"), body }}
       onDone={onDone}
       items={{ noun: "topic", done: action === "purge" ? "purged" : "changed" }}
     >
@@ -61,6 +61,7 @@ export function BulkDialog({ action, topics, onClose, onDone }: Props) {
               docs={defaults?.configs ?? []}
               name={name}
               value={value}
+              error={parsed.error}
               onChange={(n, v) => setConfig([n, v])}
               onRemove={() => setConfig(["", ""])}
             />

@@ -4,12 +4,14 @@ import { get } from "../../api/client.ts";
 import type { ConfigDoc, NewTopic, TopicDefaults } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
 import { useLoad } from "../../lib/load.ts";
-import { formatAmount, isUnlimited, parseAmount } from "../../lib/units.ts";
+import { configValue, type Parsed, parseCount, read, valid, withUnit } from "../../lib/parse.ts";
+import { formatAmount, isUnlimited } from "../../lib/units.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Icon } from "../../parts/Icon.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
+import { TextField, useInput } from "../../parts/TextField.tsx";
 
 /** Validates a topic name like org.apache.kafka.common.internals.Topic. */
 function nameProblem(name: string): string | undefined {
@@ -19,29 +21,15 @@ function nameProblem(name: string): string | undefined {
   return undefined;
 }
 
-const countProblem = (text: string) => (text === "" || /^0*[1-9]\d*$/.test(text) ? undefined : "Must be a positive integer.");
-
-/** A number without a unit is refused, because 7 would mean 7 ms to the broker and 7 days to the user. */
-function retentionProblem(text: string): string | undefined {
-  const typed = text.trim();
-  const understood = typed === "" || typed === "-1" || parseAmount(typed, "ms") !== typed;
-  return understood ? undefined : "Enter a time with its unit, such as 12 hours, or -1 for no limit.";
-}
+const parseRetention = withUnit(
+  configValue({ type: "long", unit: "ms" }),
+  "Enter a time with its unit, such as 12 hours, or -1 for no limit.",
+);
 
 const retentionText = (ms?: string) => (ms === "-1" || isUnlimited(ms, "ms") ? "no limit" : ms && (formatAmount(ms, "ms") ?? `${ms} ms`));
 
 /** Labels what a blank field means. A cluster does not tell every user its defaults. */
 const asDefault = (value?: string | number) => (value ? `${value} (default)` : "Cluster default");
-
-const countInput = (value: string, set: (value: string) => void, fallback?: string | number) => (
-  <input
-    className="input"
-    inputMode="numeric"
-    placeholder={asDefault(fallback)}
-    value={value}
-    onChange={(e) => set(e.target.value.trim())}
-  />
-);
 
 /** The values of cleanup.policy, and what they do. */
 const policies: Record<string, string> = {
@@ -58,10 +46,10 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
   const { id } = useCluster();
   const [, navigate] = useLocation();
   const [name, setName] = useState("");
-  const [partitions, setPartitions] = useState("");
-  const [factor, setFactor] = useState("");
-  const [minIsr, setMinIsr] = useState("");
-  const [retention, setRetention] = useState("");
+  const partitions = useInput(parseCount);
+  const factor = useInput(parseCount);
+  const minIsr = useInput(parseCount);
+  const retention = useInput(parseRetention);
   const [policy, setPolicy] = useState("");
   const [configs, setConfigs] = useState<[string, string][]>([]);
   const defaults = useLoad(`defaults/${id}`, (signal) => get<TopicDefaults>(api(id, "/topic-defaults"), {}, signal)).data;
@@ -70,46 +58,42 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
   const defaultOf = (config: string) => docs.find((d) => d.name === config)?.default ?? undefined;
   const defaultPolicy = defaultOf("cleanup.policy")?.split(/, */).sort().join(",");
 
-  const errors = {
-    name: nameProblem(name),
-    partitions: countProblem(partitions),
-    factor: countProblem(factor),
-    minIsr: countProblem(minIsr),
-    retention: retentionProblem(retention),
-  };
-
   const isDefault = (config: string, value: string) =>
     value === "" || value === (config === "cleanup.policy" ? defaultPolicy : defaultOf(config));
 
   // A field that is blank or has its default sets nothing, so that the topic follows the cluster. For the counts, -1 selects the default.
   const fields: [string, string][] = [
-    ["retention.ms", parseAmount(retention.trim(), "ms")],
+    ["retention.ms", retention.value ?? ""],
     ["cleanup.policy", policy],
-    ["min.insync.replicas", minIsr.replace(/^0+/, "")],
+    ["min.insync.replicas", minIsr.value ?? ""],
   ];
   // A config that the user has added is set even to its default, which pins it.
-  const added = configs.map(([key, value]): [string, string] => [key, parseAmount(value, unitOf(docs, key))]);
+  const lines = configs.map(([key, text], i): Parsed => {
+    const repeated = key !== "" && configs.findIndex(([other]) => other === key) < i;
+    return repeated ? { error: `${key} is already listed.` } : readConfig(docs, key, text);
+  });
+  const added = configs.map(([key], i): [string, string] => [key, lines[i]!.value ?? ""]);
   const overrides = [...fields.filter(([key, value]) => !isDefault(key, value)), ...added.filter(([key, value]) => key && value)];
   const body: NewTopic = {
     name,
-    partitions: partitions ? Number(partitions) : -1,
-    replicationFactor: factor ? Number(factor) : -1,
+    partitions: Number(partitions.value ?? -1),
+    replicationFactor: Number(factor.value ?? -1),
     configs: Object.fromEntries(overrides),
   };
-  const valid = name !== "" && !Object.values(errors).some(Boolean);
+  const ready = name !== "" && !nameProblem(name) && valid(partitions, factor, minIsr, retention, ...lines);
 
   return (
     <ChangeDialog
       title="Create topic"
       action="Create"
       onClose={onClose}
-      change={valid ? { method: "POST", path: api(id, "/topics"), body } : undefined}
+      change={ready ? { method: "POST", path: api(id, "/topics"), body } : undefined}
       fields={["name", "partitions", "replicationFactor", ...overrides.map(([k]) => `configs.${k}`)]}
       onDone={() => setTimeout(() => navigate(to.topic(id, name)))} // after onClose, which navigates too
     >
       {(dryRun) => (
         <>
-          <Field label="Name" error={errors.name ?? fieldError(dryRun, "name")} hint="Letters, digits, . _ and -">
+          <Field label="Name" error={nameProblem(name) ?? fieldError(dryRun, "name")} hint="Letters, digits, . _ and -">
             <input
               className="input"
               data-first
@@ -120,43 +104,41 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
             />
           </Field>
           <div className="fields">
-            <Field
+            <TextField
               label="Partitions"
-              error={errors.partitions ?? fieldError(dryRun, "partitions")}
+              input={partitions}
+              error={fieldError(dryRun, "partitions")}
               hint="Can be increased, but not decreased"
-            >
-              {countInput(partitions, setPartitions, defaults?.partitions)}
-            </Field>
-            <Field
+              inputMode="numeric"
+              placeholder={asDefault(defaults?.partitions)}
+            />
+            <TextField
               label="Replication factor"
-              error={errors.factor ?? fieldError(dryRun, "replicationFactor")}
+              input={factor}
+              error={fieldError(dryRun, "replicationFactor")}
               hint={defaults && `Copies of each partition, at most ${defaults.brokers}`}
-            >
-              {countInput(factor, setFactor, defaults?.replicationFactor)}
-            </Field>
-            <Field
+              inputMode="numeric"
+              placeholder={asDefault(defaults?.replicationFactor)}
+            />
+            <TextField
               label="Minimum in-sync replicas"
-              error={errors.minIsr ?? fieldError(dryRun, "configs.min.insync.replicas")}
+              input={minIsr}
+              error={fieldError(dryRun, "configs.min.insync.replicas")}
               hint="Needed for a write with acks=all"
-            >
-              {countInput(minIsr, setMinIsr, defaultOf("min.insync.replicas"))}
-            </Field>
+              inputMode="numeric"
+              placeholder={asDefault(defaultOf("min.insync.replicas"))}
+            />
           </div>
           <div className="fields">
-            <Field
+            <TextField
               label="Retention"
-              error={errors.retention ?? fieldError(dryRun, "configs.retention.ms")}
+              input={retention}
+              error={fieldError(dryRun, "configs.retention.ms")}
               hint={
                 (policy || defaultPolicy) === "compact" ? "Has no effect with the policy compact" : "Such as 12 hours, or -1 for no limit"
               }
-            >
-              <input
-                className="input"
-                placeholder={asDefault(retentionText(defaultOf("retention.ms")))}
-                value={retention}
-                onChange={(e) => setRetention(e.target.value)}
-              />
-            </Field>
+              placeholder={asDefault(retentionText(defaultOf("retention.ms")))}
+            />
             <Field
               label="Cleanup policy"
               error={fieldError(dryRun, "configs.cleanup.policy")}
@@ -178,7 +160,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
               docs={docs.filter((d) => !withOwnField.includes(d.name))}
               name={key}
               value={value}
-              error={key ? fieldError(dryRun, `configs.${key}`) : undefined}
+              error={lines[i]!.error ?? fieldError(dryRun, `configs.${key}`)}
               onChange={(k, v) => setConfigs(configs.map((c, j) => (j === i ? [k, v] : c)))}
               onRemove={() => setConfigs(configs.filter((_, j) => j !== i))}
             />
@@ -194,8 +176,10 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
   );
 }
 
-/** Returns the unit of a config, for parseAmount(). */
-export const unitOf = (docs: ConfigDoc[] | undefined, name: string) => docs?.find((d) => d.name === name)?.unit;
+/** Parses the value of a ConfigLine. */
+export function readConfig(docs: ConfigDoc[], name: string, text: string): Parsed {
+  return read(text, name ? configValue(docs.find((d) => d.name === name)) : () => ({ error: "Select the config for this value." }));
+}
 
 interface LineProps {
   docs: ConfigDoc[];
@@ -228,6 +212,7 @@ export function ConfigLine({ docs, name, value, error, onChange, onRemove }: Lin
         ) : (
           <input
             className="input grow"
+            aria-invalid={Boolean(error) || undefined}
             aria-label={`Value of ${name || "the config"}`}
             placeholder={formatAmount(doc?.default, doc?.unit) ?? doc?.default ?? ""}
             value={value}
