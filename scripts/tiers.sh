@@ -22,7 +22,7 @@ operations=(./test/e2e/cluster ./test/e2e/commands ./test/e2e/runbook ./test/e2e
   ./test/e2e/monitoring)
 migration=(./test/e2e/mirror ./test/e2e/takeover ./test/e2e/upgrade ./test/e2e/differential)
 
-browser_flows='^(TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork|TestSchemaFlow|TestDenialsAndPresets)$'
+browser_flows='^(TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork|TestSchemaFlow|TestDenialsAndPresets|TestFields)$'
 
 # make ci
 
