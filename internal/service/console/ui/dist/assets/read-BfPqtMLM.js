@@ -1,1 +1,0 @@
-var e=(e,t)=>`brolga.read.${e}/${t}`;function t(t,n){try{localStorage.setItem(e(t,n),`1`)}catch{}}function n(t,n){try{return localStorage.getItem(e(t,n))!==null}catch{return!1}}export{e as n,n as r,t};
