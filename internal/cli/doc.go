@@ -13,6 +13,7 @@
 //     confirms its changes, and native/flagtype parses flag values.
 //   - nodeinfo: the configuration, processes, endpoints and reachability of a node, for the native commands.
 //   - backupstore: access to backups in an object store.
+//   - offsetfile: the CSV files from which offsets are reset.
 //   - connection: connections from Java client properties.
 //   - adminclient: an admin client with the retries and messages of Java's.
 //   - joptsimple, argparse and java: the option parsers, formats and exceptions of Kafka's tools.

@@ -1,22 +1,19 @@
 package group
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/csv"
 	"fmt"
 	"maps"
 	"math"
-	"os"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
+	"github.com/brolga-io/brolga/internal/cli/offsetfile"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
@@ -66,7 +63,7 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 				return skipRecords(c, args[0], req.Scope, manage.Skip{Through: (*jsontype.Int64)(through), DeadLetterTopic: deadLetters})
 			}
 			if file != "" {
-				if req.Offsets, err = readOffsets(file); err != nil {
+				if req.Offsets, err = readOffsets(file, args[0]); err != nil {
 					return err
 				}
 			}
@@ -82,7 +79,7 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 	flags.Var(flagtype.Instant(env, &req.Timestamp), "to-time", "move to the first record at or after this `time`")
 	flags.Var(flagtype.Number(&shift, math.MinInt64, math.MaxInt64), "shift-by", "move by this `number` of offsets; negative to go back")
 	flags.StringVar(&req.FromGroup, "to-group", "", "copy the offsets of this `group`")
-	flags.StringVar(&file, "from-file", "", "CSV `file` with lines of the form topic,partition,offset")
+	flags.StringVar(&file, "from-file", "", "CSV `file` with lines of the form [group,]topic,partition,offset")
 	flags.Var(flagtype.Offset(&through), "skip-through", "skip the records up to and including this `offset`")
 	flags.StringVar(&deadLetters, "dead-letter-topic", "", "with --skip-through, first copy the records to this existing `topic`")
 	native.CompleteFlag(env, cmd, "dead-letter-topic", native.Topics)
@@ -91,29 +88,28 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 	return cmd
 }
 
-// readOffsets parses the CSV file of --from-file.
-func readOffsets(path string) (plan []manage.PlannedOffset, _ error) {
-	text, err := os.ReadFile(path)
+// readOffsets returns the offsets that the CSV file of --from-file has for a group. It is an error if there are none.
+func readOffsets(path, group string) (offsets []manage.PlannedOffset, _ error) {
+	text, err := textfile.Read(path)
 	if err != nil {
 		return nil, err
 	}
 
-	lines := csv.NewReader(bytes.NewReader(text))
-	lines.FieldsPerRecord, lines.TrimLeadingSpace = 3, true
-	all, err := lines.ReadAll()
+	plan, err := offsetfile.Parse(text, group)
 	if err != nil {
 		return nil, fmt.Errorf("invalid file %s: %w", path, err)
 	}
-
-	for _, fields := range all {
-		partition, badPartition := strconv.ParseUint(fields[1], 10, 31) // 31 and 63 bits fit the signed types
-		at, badOffset := strconv.ParseUint(fields[2], 10, 63)
-		if badPartition != nil || badOffset != nil {
-			return nil, fmt.Errorf("invalid line %q in %s: expected topic,partition,offset", strings.Join(fields, ","), path)
-		}
-		plan = append(plan, manage.PlannedOffset{Topic: fields[0], Partition: int32(partition), Offset: jsontype.Int64(at)})
+	if len(plan[group]) == 0 {
+		return nil, fmt.Errorf("%s selects no partition of group %s: expected lines of the form [group,]topic,partition,offset", path, group)
 	}
-	return plan, nil
+
+	for partition, at := range plan[group] {
+		if at < 0 {
+			return nil, fmt.Errorf("invalid file %s: the offset of %s is negative", path, partition)
+		}
+		offsets = append(offsets, manage.PlannedOffset{Topic: partition.Topic, Partition: partition.Partition, Offset: jsontype.Int64(at)})
+	}
+	return offsets, nil
 }
 
 func resetGroup(c action.Call, group string, req manage.Reset) error {

@@ -3,14 +3,14 @@ package groups
 import (
 	"fmt"
 	"maps"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/offsetfile"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -298,11 +298,11 @@ func (t *applicationReset) planned(partitions []clusterinfo.TopicPartition) (par
 		return nil, err
 	}
 
-	raw, err := os.ReadFile(path)
+	raw, err := textfile.Read(path)
 	if err != nil {
 		return nil, &java.Exception{Class: ioException, Text: "Unable to read file " + path, Cause: err}
 	}
-	plan, err := parseApplicationPlan(string(raw))
+	plan, err := parseApplicationPlan(raw, t.group)
 	if err != nil {
 		return nil, err
 	}
@@ -321,28 +321,15 @@ func (t *applicationReset) planned(partitions []clusterinfo.TopicPartition) (par
 	return t.clamp(partitions, func(tp clusterinfo.TopicPartition) int64 { return plan[tp] })
 }
 
-// parseApplicationPlan parses lines of the form "topic,partition,offset".
-func parseApplicationPlan(text string) (partitionOffsets, error) {
-	if text == "" {
+// parseApplicationPlan returns the offsets that a file has for an application.
+func parseApplicationPlan(text []byte, application string) (partitionOffsets, error) {
+	plan, err := offsetfile.Parse(text, application)
+	switch {
+	case err != nil:
+		const format = "Reset plan CSV file is not following the format `TOPIC,PARTITION,OFFSET`."
+		return nil, &java.Exception{Class: parseException, Text: format + "\nCaused by: " + err.Error()}
+	case len(plan) == 0:
 		return nil, &java.Exception{Class: parseException, Text: "Error parsing reset plan CSV file. It is empty,"}
 	}
-
-	plan := partitionOffsets{}
-	for line := range strings.SplitSeq(strings.TrimRight(text, "\n"), "\n") {
-		fields := strings.Split(line, ",")
-		if len(fields) != 3 {
-			return nil, &java.Exception{Class: parseException, Text: "Reset plan CSV file is not following the format `TOPIC,PARTITION,OFFSET`."}
-		}
-
-		partition, err := strconv.ParseInt(fields[1], 10, 32)
-		if err != nil {
-			return nil, java.NumberFormat(fields[1])
-		}
-		offset, err := strconv.ParseInt(fields[2], 10, 64)
-		if err != nil {
-			return nil, java.NumberFormat(fields[2])
-		}
-		plan[clusterinfo.TopicPartition{Topic: fields[0], Partition: int32(partition)}] = offset
-	}
-	return plan, nil
+	return plan[application], nil
 }

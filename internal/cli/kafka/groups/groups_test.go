@@ -2,9 +2,7 @@ package groups
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
@@ -12,48 +10,6 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
-
-func TestResetPlan(t *testing.T) {
-	for _, c := range []struct {
-		text   string
-		groups []string
-		want   string
-	}{
-		{"t,0,5\nt,1,6\n", []string{"g"}, "map[g:map[t-0:5 t-1:6]]"},
-		{"g,t,0,5\nh,t,1,6\n", []string{"g"}, "map[g:map[t-0:5] h:map[t-1:6]]"},
-		{"g,t,0,5\n", []string{"g", "h"}, "map[g:map[t-0:5]]"},
-		{"\"a,b\",0,5\n\n", []string{"g"}, "map[g:map[a,b-0:5]]"},
-		{"", []string{"g"}, "map[]"},
-		{"t,0,5\n", []string{"g", "h"}, "line 1: expected group,topic,partition,offset but found 3 fields"},
-		{"t,x,5\n", []string{"g"}, `line 1: invalid partition "x"`},
-		{"t,0,5\nt,0,y\n", []string{"g"}, `line 2: invalid offset "y"`},
-		{"t,0,5\n\"", []string{"g"}, `parse error on line 2, column 2: extraneous or missing " in quoted-field`},
-	} {
-		path := filepath.Join(t.TempDir(), "plan.csv")
-		if err := os.WriteFile(path, []byte(c.text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		plan, err := readResetPlan(path, c.groups)
-		got := fmt.Sprint(plan)
-		if err != nil {
-			got = strings.TrimPrefix(err.Error(), path+", ")
-		}
-		if got != c.want {
-			t.Errorf("%q: %s, want %s", c.text, got, c.want)
-		}
-	}
-}
-
-func FuzzResetPlan(f *testing.F) {
-	f.Add("g,t,0,5\n\"a,\",1,2\n")
-	f.Fuzz(func(t *testing.T, text string) {
-		path := filepath.Join(t.TempDir(), "plan.csv")
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		_, _ = readResetPlan(path, []string{"g"})
-	})
-}
 
 func TestCSVLine(t *testing.T) {
 	if got := csvLine([]string{"g", `a"b`, "1"}); got != `g,"a""b",1` {

@@ -274,5 +274,10 @@ func (t *offsetResetter) planned(group string) (map[clusterinfo.TopicPartition]i
 		printGroupsError(t.Env, "No reset plan for group "+group+" found.")
 		return nil, nil
 	}
+	for _, offset := range wanted {
+		if offset < 0 {
+			return nil, joptsimple.Usage("Invalid negative offset")
+		}
+	}
 	return t.clamp(clusterinfo.SortedPartitions(wanted), func(tp clusterinfo.TopicPartition) int64 { return wanted[tp] })
 }

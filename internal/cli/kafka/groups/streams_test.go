@@ -67,14 +67,3 @@ func TestTopologyText(t *testing.T) {
 		t.Errorf("got:\n%swant:\n%s", got, want)
 	}
 }
-
-func FuzzApplicationPlan(f *testing.F) {
-	for _, seed := range []string{"", "\n", "t,0,5\nt,1,6\n", "t,x,5", "t,0,", "t,0,5,6"} {
-		f.Add(seed)
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		if plan, err := parseApplicationPlan(text); (err == nil) != (len(plan) > 0) {
-			t.Errorf("got %v and %v, want either offsets or an error", plan, err)
-		}
-	})
-}
