@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/client/apply"
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/launch/nodeset"
@@ -156,7 +157,7 @@ func (c *Cluster) loadConfig(id int, address string, settings *options) (*config
 	maps.Copy(props, settings.config)
 	maps.Copy(props, settings.nodeConfig[id])
 
-	cfg, err := config.LoadFrom(props, nil, config.Sources{File: os.ReadFile})
+	cfg, err := config.LoadFrom(props, nil, config.Sources{File: textfile.Read})
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/broker/controller"
 	"github.com/brolga-io/brolga/internal/broker/mirror"
 	"github.com/brolga-io/brolga/internal/broker/share"
@@ -48,7 +49,7 @@ func (n *Node) buildMirrors() {
 	n.mirrorPeers = mirrorPeers{reports: newBrokerConns(n, 2*time.Second), slow: newBrokerConns(n, time.Minute)}
 	files := mirror.Files{
 		Dir:    n.cfg.String("mirror.config.dir"),
-		System: config.Sources{Env: os.LookupEnv, File: os.ReadFile},
+		System: config.Sources{Env: os.LookupEnv, File: textfile.Read},
 		Dial:   n.opts.Dial,
 	}
 	client := controller.StorageClient{BrokerID: n.cfg.NodeID(), BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
@@ -139,7 +140,7 @@ func readSettings(name string) (map[string]string, error) {
 		}
 	}
 
-	cfg, err := config.LoadFrom(props, nil, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
+	cfg, err := config.LoadFrom(props, nil, config.Sources{Env: os.LookupEnv, File: textfile.Read})
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -31,7 +32,7 @@ func ReadProps(path string) (Props, error) {
 	}
 	defer f.Close()
 
-	parsed, err := config.Parse(f)
+	parsed, err := config.Parse(textfile.NewReader(f))
 	if err != nil {
 		return nil, &java.Exception{Class: "java.io.IOException", Text: path + ": " + err.Error(), Cause: err}
 	}
@@ -39,7 +40,7 @@ func ReadProps(path string) (Props, error) {
 }
 
 // System gives config providers access to files and environment variables.
-var System = config.Sources{Env: os.LookupEnv, File: os.ReadFile}
+var System = config.Sources{Env: os.LookupEnv, File: textfile.Read}
 
 // LoadProps reads a client's properties file. Like a server's, it may refer to
 // config.providers.

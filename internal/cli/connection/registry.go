@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/model/auth"
@@ -104,7 +104,7 @@ func registryTLS(props Props) (*auth.TLS, error) {
 		value, set := props[prefix+key]
 		return value, set
 	}
-	return auth.LoadTLS(lookup, os.ReadFile)
+	return auth.LoadTLS(lookup, textfile.Read)
 }
 
 // ExplainRegistryError adds the error code or a remedy to an error from a registry client.

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"syscall"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/cli/connection"
 )
 
@@ -52,7 +53,7 @@ func (c *Call) profilesPath() string {
 // readProfiles returns the saved profiles. A missing file counts as an empty one.
 func (c *Call) readProfiles() (*profileFile, error) {
 	path := c.profilesPath()
-	text, err := os.ReadFile(path)
+	text, err := textfile.Read(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR), err != nil && inForeignHome(path):
 		return &profileFile{Profiles: map[string]connection.Props{}}, nil

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"golang.org/x/term"
+
+	"github.com/brolga-io/brolga/internal/base/textfile"
 )
 
 // Confirm reports whether to make a destructive change. With --dry-run, it returns false and no error. Otherwise it needs
@@ -91,9 +93,9 @@ func (c *Call) Secret(file, variable, prompt string) (secret string, err error) 
 	terminal, isFile := c.Env.Stdin.(*os.File)
 	switch {
 	case file == "-":
-		secret, err = c.await(func() ([]byte, error) { return io.ReadAll(c.Env.Stdin) })
+		secret, err = c.await(func() ([]byte, error) { return io.ReadAll(textfile.NewReader(c.Env.Stdin)) })
 	case file != "":
-		secret, err = c.await(func() ([]byte, error) { return os.ReadFile(file) })
+		secret, err = c.await(func() ([]byte, error) { return textfile.Read(file) })
 	case c.Getenv(variable) != "":
 		return c.Getenv(variable), nil
 	case isFile && term.IsTerminal(int(terminal.Fd())):
@@ -104,7 +106,7 @@ func (c *Call) Secret(file, variable, prompt string) (secret string, err error) 
 	if err != nil {
 		return "", fmt.Errorf("failed to read the password: %w", err)
 	}
-	if secret = strings.TrimRight(secret, "\r\n"); secret == "" {
+	if secret = strings.Trim(secret, "\r\n"); secret == "" {
 		return "", fmt.Errorf("%s is empty", prompt)
 	}
 	return secret, nil

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
@@ -367,7 +367,7 @@ func expand(props connection.Props) (connection.Props, error) {
 
 	for from, to := range map[string]string{certificateKey: "ssl.keystore.certificate.chain", privateKeyKey: "ssl.keystore.key"} {
 		if path := resolved[from]; path != "" {
-			text, err := os.ReadFile(path)
+			text, err := textfile.Read(path)
 			if err != nil {
 				return nil, fmt.Errorf("failed to read the client certificate: %w", err)
 			}

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/exposure"
@@ -61,7 +61,7 @@ func NewRemoteAccess(broker adminclient.Node, node exposure.Node) NodeAccess {
 func (n *NodeAccess) storedCertificate(listener, _ string) (*x509.Certificate, error) {
 	found, err := auth.LoadTLS(func(key string) (string, bool) {
 		return n.Get("listener.name." + strings.ToLower(listener) + "." + key)
-	}, os.ReadFile)
+	}, textfile.Read)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
@@ -77,7 +78,7 @@ func LoadLocal(env *process.Env, args *LocalArgs) (*LocalConfig, error) {
 	if env.ServerConfig != nil && !fromContainer {
 		local.Static, err = env.ServerConfig(args.ServerArgs())
 	} else {
-		local.Static, err = config.LoadFrom(props, args.Overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
+		local.Static, err = config.LoadFrom(props, args.Overrides, config.Sources{Env: os.LookupEnv, File: textfile.Read})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("Invalid configuration in %s: %w", local.About, err)

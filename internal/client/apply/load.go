@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/base/textfile"
 )
 
 // maxFileBytes limits each YAML file and each file that it refers to.
@@ -162,14 +164,14 @@ func realPath(path string) (string, error) {
 	return filepath.EvalSymlinks(path)
 }
 
-// readLimited reads and closes a file, unless opening it has failed with err.
+// readLimited reads the text of a file and closes it, unless opening it has failed with err.
 func readLimited(in io.ReadCloser, err error) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
 	defer in.Close()
 
-	text, err := io.ReadAll(io.LimitReader(in, maxFileBytes+1))
+	text, err := io.ReadAll(io.LimitReader(textfile.NewReader(in), maxFileBytes+1))
 	if len(text) > maxFileBytes {
 		return nil, fmt.Errorf("the file is larger than %d MiB", maxFileBytes>>20)
 	}

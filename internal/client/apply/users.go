@@ -56,7 +56,7 @@ func parseUser(o *object) user {
 	case file != "":
 		path, text, err := o.referredFile(file)
 		entry.file = path
-		entry.password = strings.TrimRight(string(text), "\r\n") // echo and most editors add a newline
+		entry.password = strings.Trim(string(text), "\r\n") // echo and most editors add a newline
 		if err != nil || entry.password == "" {
 			o.reject("passwordFile", "failed to read the password: %w", cmp.Or(err, fmt.Errorf("%s is empty", file)))
 		}

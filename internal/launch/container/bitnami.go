@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
@@ -41,12 +41,12 @@ func (t *translation) readVariableFiles(variables []string) error {
 			continue
 		}
 
-		text, err := os.ReadFile(t.env[name])
+		text, err := textfile.Read(t.env[name])
 		if err != nil {
 			return fmt.Errorf("Failed to read %s: %w", t.nameOf(name), err)
 		}
 
-		t.env[name] = strings.TrimRight(string(text), "\n")
+		t.env[name] = strings.Trim(string(text), "\r\n")
 		delete(t.env, variable)
 		t.rename(name, variable)
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
@@ -124,7 +125,7 @@ var mountedFiles = []string{
 func (c *container) readFiles(paths []string) error {
 	own := ""
 	for _, path := range paths {
-		text, err := os.ReadFile(path)
+		text, err := textfile.Read(path)
 		real, _ := filepath.EvalSymlinks(path) // fails only if ReadFile has
 		_, additions, generated := strings.Cut(string(text), generatedEnd)
 		switch {

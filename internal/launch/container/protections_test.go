@@ -71,6 +71,8 @@ func TestNodeAppliesOrNamesEachProtection(t *testing.T) {
 		{env: sasl + "KAFKA_CLIENT_PASSWORDS_FILE=/none", refused: "KAFKA_CLIENT_PASSWORDS_FILE"},
 		{env: sasl + "KAFKA_CLIENT_PASSWORDS_FILE=" + tempFile(t, ""), refused: "KAFKA_CLIENT_PASSWORDS"},
 		{env: sasl + "KAFKA_CLIENT_PASSWORDS=old|KAFKA_CLIENT_PASSWORDS_FILE=" + tempFile(t, "own\n"), property: `required user_user="own";`},
+		{env: sasl + "KAFKA_CLIENT_PASSWORDS_FILE=" + tempFile(t, "\ufeff\r\nown\r\n"), property: `required user_user="own";`},
+		{env: sasl + "KAFKA_CLIENT_PASSWORDS_FILE=" + tempFile(t, "\xff\xfeo\x00\r\x00\n\x00"), property: `required user_user="o";`},
 		{env: sasl + "EXTRA_ARGS=-Djava.security.auth.login.config=" + jaas, property: `required user_shop="own";`},
 		{env: sasl + "KAFKA_CLIENT_PASSWORDS=own|KAFKA_CFG_INTER_BROKER_LISTENER_NAME=SASL_PLAINTEXT|" +
 			"KAFKA_CFG_SASL_MECHANISM_INTER_BROKER_PROTOCOL=PLAIN", refused: "KAFKA_INTER_BROKER_PASSWORD"},

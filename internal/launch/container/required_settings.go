@@ -80,7 +80,7 @@ func readSecrets(props map[string]string, read func(path string) ([]byte, error)
 			if err != nil {
 				return fmt.Errorf("%s: %w", variableOf(name), err)
 			}
-			props[key] = strings.TrimRight(string(secret), "\n")
+			props[key] = strings.Trim(string(secret), "\r\n")
 		}
 		delete(props, name)
 	}

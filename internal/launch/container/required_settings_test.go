@@ -43,7 +43,7 @@ func TestCheck(t *testing.T) {
 
 // TestReadSecrets verifies that file names in the environment are converted into broker properties.
 func TestReadSecrets(t *testing.T) {
-	files := map[string]string{"/etc/kafka/secrets/store_creds": "one\n", "/etc/kafka/secrets/key_creds": "two"}
+	files := map[string]string{"/etc/kafka/secrets/store_creds": "one\r\n", "/etc/kafka/secrets/key_creds": "two"}
 	read := func(path string) ([]byte, error) {
 		if text, ok := files[path]; ok {
 			return []byte(text), nil

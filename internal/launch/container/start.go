@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/brolga-io/brolga/internal/base/stopsignal"
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/base/vfs"
 	"github.com/brolga-io/brolga/internal/broker/backup/clusterrestore"
 	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
@@ -87,7 +88,7 @@ func newContainer(args []string, host Host, signals chan os.Signal) (*container,
 }
 
 // system gives config providers access to the process environment and the file system.
-var system = config.Sources{Env: os.LookupEnv, File: os.ReadFile}
+var system = config.Sources{Env: os.LookupEnv, File: textfile.Read}
 
 // translate converts the variables of other images into Confluent's.
 func (c *container) translate(host containerHost) error {
@@ -229,7 +230,7 @@ func (c *container) findFile() error {
 	}
 
 	for _, path := range []string{propertiesFile, c.otherFile()} {
-		if text, err := os.ReadFile(path); err == nil && c.mounts.writes(path) && !strings.HasPrefix(string(text), imageDefaults) {
+		if text, err := textfile.Read(path); err == nil && c.mounts.writes(path) && !strings.HasPrefix(string(text), imageDefaults) {
 			c.file = path
 			return nil
 		}
@@ -264,12 +265,12 @@ func (c *container) readProperties() error {
 		return err
 	}
 	if c.kind != ZooKeeperReplacement {
-		if err := errors.Join(readSecrets(props, os.ReadFile), c.findJAAS(props), readJAAS(c.env, props, os.ReadFile)); err != nil {
+		if err := errors.Join(readSecrets(props, textfile.Read), c.findJAAS(props), readJAAS(c.env, props, textfile.Read)); err != nil {
 			return err
 		}
 	}
 	if c.translation.bitnami && c.kind != ZooKeeperReplacement {
-		if c.scramUsers, err = bitnamiSecurity(c.env, props, os.ReadFile); err != nil {
+		if c.scramUsers, err = bitnamiSecurity(c.env, props, textfile.Read); err != nil {
 			return err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/client/apply"
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
@@ -122,7 +123,7 @@ func (e *ephemeralSetup) load(args []string) (*config.Static, error) {
 		}
 		maps.Copy(props, own)
 	}
-	return config.LoadFrom(props, overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
+	return config.LoadFrom(props, overrides, config.Sources{Env: os.LookupEnv, File: textfile.Read})
 }
 
 // positive returns the setter of a flag whose value is a positive number.

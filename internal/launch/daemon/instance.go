@@ -3,9 +3,9 @@ package daemon
 import (
 	"context"
 	"errors"
-	"os"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/broker/node"
 	"github.com/brolga-io/brolga/internal/broker/server/security"
 	"github.com/brolga-io/brolga/internal/launch/host"
@@ -31,7 +31,7 @@ func startInstance(ctx context.Context, cfg *config.Static, opts node.Options) (
 
 	// The node needs the validator in order to start, and the built-in registry needs the node. That registry is therefore attached below,
 	// unless an external one is configured.
-	external, err := validation.NewRemote(cfg, os.ReadFile, time.Now)
+	external, err := validation.NewRemote(cfg, textfile.Read, time.Now)
 	if err != nil {
 		return nil, err
 	}

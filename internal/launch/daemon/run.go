@@ -23,6 +23,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/base/stopsignal"
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/base/version"
 	"github.com/brolga-io/brolga/internal/broker/node"
 	"github.com/brolga-io/brolga/internal/cli/native"
@@ -266,7 +267,7 @@ func Load(args []string) (*config.Static, error) {
 		}
 	}
 
-	sources := config.Sources{Env: os.LookupEnv, File: os.ReadFile}
+	sources := config.Sources{Env: os.LookupEnv, File: textfile.Read}
 	cfg, err := config.LoadFrom(props, overrides, sources)
 	if err != nil {
 		return nil, err

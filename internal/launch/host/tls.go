@@ -5,12 +5,12 @@ import (
 	"crypto/tls"
 	"errors"
 	"log/slog"
-	"os"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
@@ -57,7 +57,7 @@ func (s Settings) HasHTTPS() bool {
 // that certificates can be renewed without a restart.
 func ReloadingTLS(settings map[string]string, now func() time.Time, log *slog.Logger) (func() *tls.Config, error) {
 	load := func() (*tls.Config, error) {
-		loaded, err := auth.LoadTLS(func(key string) (string, bool) { v, ok := settings[key]; return v, ok }, os.ReadFile)
+		loaded, err := auth.LoadTLS(func(key string) (string, bool) { v, ok := settings[key]; return v, ok }, textfile.Read)
 		if err != nil {
 			return nil, err
 		}

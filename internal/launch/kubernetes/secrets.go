@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
@@ -84,10 +84,10 @@ func (s secrets) password(user string) (string, error) {
 	return readPassword(filepath.Join(s.authDir, user+"-password"))
 }
 
-// readPassword reads a password without the trailing newline that echo and most editors add.
+// readPassword reads a password without the line breaks that echo and editors put around it.
 func readPassword(file string) (string, error) {
 	text, err := readSecret(file)
-	password := strings.TrimRight(string(text), "\r\n")
+	password := strings.Trim(string(text), "\r\n")
 	if err == nil && password == "" {
 		err = fmt.Errorf("the password in %s is empty", file)
 	}
@@ -96,7 +96,7 @@ func readPassword(file string) (string, error) {
 
 // readSecret reads one key of a mounted Secret.
 func readSecret(file string) ([]byte, error) {
-	text, err := os.ReadFile(file)
+	text, err := textfile.Read(file)
 	if err != nil {
 		return nil, fmt.Errorf("failed to read the key %s of a Secret: %w", filepath.Base(file), err)
 	}

@@ -4,11 +4,14 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/term"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/client/connectors"
 	"github.com/brolga-io/brolga/internal/client/monitor/notify"
 	"github.com/brolga-io/brolga/internal/client/records/codec"
@@ -259,7 +262,12 @@ func consoleAudience(h *host.Host, opts console.Options, server *console.Server)
 }
 
 func hashPassword(cmd *cobra.Command, _ []string) error {
-	line := bufio.NewScanner(cmd.InOrStdin())
+	in := cmd.InOrStdin()
+	if file, isFile := in.(*os.File); !isFile || !term.IsTerminal(int(file.Fd())) {
+		in = textfile.NewReader(in)
+	}
+
+	line := bufio.NewScanner(in)
 	if !line.Scan() || line.Text() == "" {
 		return errors.New("No password was provided on standard input.")
 	}

@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/netip"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/base/fair"
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/broker/node"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
@@ -65,7 +65,7 @@ func builtInWriterOptions(h *host.Host, opts *tables.WriterOptions) error {
 // externalSchemas returns a client of the registry that a broker validates records with, or else of that of its console. It returns nil if
 // both use the built-in one.
 func externalSchemas(broker *host.Broker) (*schemaclient.Client, error) {
-	if schemas, err := validation.RemoteClient(broker.Config, os.ReadFile, time.Now); schemas != nil || err != nil {
+	if schemas, err := validation.RemoteClient(broker.Config, textfile.Read, time.Now); schemas != nil || err != nil {
 		return schemas, err
 	}
 

@@ -36,6 +36,8 @@ func (t *TLS) warn(format string, args ...any) {
 }
 
 // LoadTLS reads the settings and the stores they refer to. An error names the invalid config.
+//
+// read may decode a PEM file with package textfile. That leaves JKS and PKCS12 intact, because neither starts with a byte order mark.
 func LoadTLS(get Settings, read func(path string) ([]byte, error)) (*TLS, error) {
 	value := func(key string) string { v, _ := get(key); return v }
 	settings := &TLS{checkHost: true}

@@ -12,7 +12,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/auth/awscreds"
 	"github.com/brolga-io/brolga/internal/model/auth/oauth"
@@ -40,7 +40,7 @@ type Host struct {
 
 // OperatorHost returns the Host for properties that the operator of this process has written. It has no JavaOptions.
 func OperatorHost() Host {
-	return Host{ReadFile: os.ReadFile, OAuth: oauth.Settings.Token, AWS: awscreds.ForProfile}
+	return Host{ReadFile: textfile.Read, OAuth: oauth.Settings.Token, AWS: awscreds.ForProfile}
 }
 
 func (h Host) readFile(path string) ([]byte, error) {

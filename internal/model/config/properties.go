@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf16"
+
+	"github.com/brolga-io/brolga/internal/base/textfile"
 )
 
 // Properties holds the keys and values of a .properties file as written.
@@ -20,7 +22,7 @@ const maxPropertiesBytes = 4 << 20
 // errMalformedUnicode has Java's message for an invalid \u escape.
 var errMalformedUnicode = errors.New(`Malformed \uxxxx encoding.`)
 
-// ParseFile is Parse for the file at path. Its errors name the file.
+// ParseFile is Parse for the text of the file at path. Its errors name the file.
 func ParseFile(path string) (Properties, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -28,7 +30,7 @@ func ParseFile(path string) (Properties, error) {
 	}
 	defer f.Close()
 
-	p, err := Parse(f)
+	p, err := Parse(textfile.NewReader(f))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/broker/peer"
 	"github.com/brolga-io/brolga/internal/broker/server"
@@ -275,7 +276,7 @@ func readStore(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	return io.ReadAll(io.LimitReader(f, info.Size()))
+	return io.ReadAll(textfile.NewReader(io.LimitReader(f, info.Size())))
 }
 
 // CheckStores returns an error if a listener could not use its key store and trust store with perBroker as the

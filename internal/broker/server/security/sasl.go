@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"sync"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -28,7 +28,7 @@ const migrationKey = "sasl.node.migration.listeners"
 // openLogins loads the SASL settings of the listeners. They come from the static configuration only.
 func (s *Listeners) openLogins(names []string) error {
 	// The JAAS file is read at most once, and only if a mechanism has no sasl.jaas.config.
-	file := sync.OnceValues(func() (*auth.JAASFile, error) { return auth.LoadJAASFile(s.cfg.JavaOptions(), os.ReadFile) })
+	file := sync.OnceValues(func() (*auth.JAASFile, error) { return auth.LoadJAASFile(s.cfg.JavaOptions(), textfile.Read) })
 	for _, name := range names {
 		if p := s.cfg.ListenerProtocol(name); p != config.SASLPlaintext && p != config.SASLSSL {
 			continue

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -13,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
@@ -32,10 +32,10 @@ func (f *schemaFlags) add(cmd *cobra.Command) {
 // readFile returns the contents of a file, or of standard input if path is "-".
 func (t *tool) readFile(path string) (string, error) {
 	if path == "-" {
-		b, err := io.ReadAll(t.env.Stdin)
+		b, err := io.ReadAll(textfile.NewReader(t.env.Stdin))
 		return string(b), err
 	}
-	b, err := os.ReadFile(path)
+	b, err := textfile.Read(path)
 	return string(b), err
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/native/action"
@@ -92,7 +93,7 @@ func readSettings(name string) (config.Properties, error) {
 	}
 	wanted := regexp.MustCompile(`^(tables?\.|storage\.|config\.providers|bootstrap\.servers)`)
 	maps.DeleteFunc(props, func(key, _ string) bool { return !wanted.MatchString(key) })
-	return props.Resolve(config.Sources{Env: os.LookupEnv, File: os.ReadFile})
+	return props.Resolve(config.Sources{Env: os.LookupEnv, File: textfile.Read})
 }
 
 // identify returns the settings that decide which table a name denotes.

@@ -10,7 +10,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/schema"
@@ -303,7 +303,7 @@ func (s serializerSettings) definition() (def schemaclient.Definition, parsed *s
 		return def, parsed, err
 	case def.Schema != "":
 	case s.get("schema.file") != "":
-		text, err := os.ReadFile(s.get("schema.file"))
+		text, err := textfile.Read(s.get("schema.file"))
 		if err != nil {
 			return def, nil, connection.ConfigError("Error reading schema: " + err.Error())
 		}

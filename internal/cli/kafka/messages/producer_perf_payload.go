@@ -2,10 +2,10 @@ package messages
 
 import (
 	"math/rand/v2"
-	"os"
 	"regexp"
 	"strconv"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/cli/argparse"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -67,7 +67,7 @@ func randomLetters(size int, random *rand.Rand) payloadSource {
 // requires consecutive delimiters.
 func readPayloads(env *process.Env, path, delimiter string) ([][]byte, error) {
 	env.Outln("Reading payloads from: " + java.AbsolutePath(path))
-	raw, err := os.ReadFile(path)
+	raw, err := textfile.Read(path)
 	if err != nil || len(raw) == 0 {
 		return nil, java.IllegalArgument("File does not exist or empty file provided.")
 	}

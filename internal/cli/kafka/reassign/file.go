@@ -2,10 +2,10 @@ package reassign
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
@@ -32,7 +32,7 @@ type reassignmentPlan struct {
 const anyLogDir = "any"
 
 func readText(path string) (string, error) {
-	raw, err := os.ReadFile(path)
+	raw, err := textfile.Read(path)
 	if err != nil {
 		return "", &java.Exception{Class: "java.io.IOException", Text: "Unable to read file " + path, Cause: err}
 	}

@@ -1,11 +1,11 @@
 package reassign
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
@@ -125,7 +125,7 @@ func (o *leaderElectionOptions) partitions() ([]clusterinfo.TopicPartition, erro
 const electionTimeout = 30 * time.Second
 
 func readElectionFile(path string) ([]clusterinfo.TopicPartition, error) {
-	raw, err := os.ReadFile(path)
+	raw, err := textfile.Read(path)
 	if err != nil {
 		missing := &java.Exception{Class: "java.io.IOException", Text: "Unable to read file " + path, Cause: err}
 		return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: java.ExceptionLine(missing), Cause: missing}

@@ -3,10 +3,10 @@ package topics
 import (
 	"errors"
 	"io/fs"
-	"os"
 	"strconv"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
@@ -19,7 +19,7 @@ type recordsFile struct {
 }
 
 func readRecordsFile(path string) (*recordsFile, error) {
-	raw, err := os.ReadFile(path)
+	raw, err := textfile.Read(path)
 	if err != nil {
 		if errors.Is(err, fs.ErrNotExist) {
 			err = &java.Exception{Class: "java.io.IOException", Text: "Unable to read file " + path, Cause: err}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/records/serde"
 	"github.com/brolga-io/brolga/internal/client/schema"
@@ -69,7 +70,7 @@ func ReadNamedType(paths []string, message string) (found *Encoder, _ error) {
 	missing := fmt.Errorf("no .proto file in %q has the Protobuf message %q", paths, message)
 	var broken error // matters only if no other file has the message, because a name can occur in many packages
 	for _, file := range files {
-		text, err := os.ReadFile(file)
+		text, err := textfile.Read(file)
 		if err != nil {
 			return nil, err
 		}
@@ -105,8 +106,11 @@ func ReadNamedType(paths []string, message string) (found *Encoder, _ error) {
 func appendImports(found []schema.Dependency, roots []string, text []byte) []schema.Dependency {
 	for _, match := range regexp.MustCompile(`\bimport\s*(?:public|weak)?\s*["'](.+?)["']`).FindAllSubmatch(text, -1) {
 		name := string(match[1])
+		if !fs.ValidPath(name) { // it could lead out of the roots
+			continue
+		}
 		for _, root := range roots {
-			imported, err := fs.ReadFile(os.DirFS(root), name)
+			imported, err := textfile.Read(filepath.Join(root, name))
 			if err == nil && !slices.ContainsFunc(found, func(d schema.Dependency) bool { return d.Name == name }) {
 				found = appendImports(append(found, schema.Dependency{Name: name, Text: string(imported)}), roots, imported)
 			}

@@ -7,13 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
@@ -59,14 +59,14 @@ func (s Settings) assertion(errs *[]error) assertion {
 // generate returns a new assertion. The files are read on every call, because they may be rotated.
 func (a *assertion) generate(now time.Time) (string, error) {
 	if a.File != "" {
-		text, err := os.ReadFile(a.File)
+		text, err := textfile.Read(a.File)
 		return strings.TrimSpace(string(text)), err
 	}
 
 	if a.Key == "" {
 		return "", errors.New("an assertion requires a signing key: set " + assertionKeys + "private.key.file")
 	}
-	text, err := os.ReadFile(a.Key)
+	text, err := textfile.Read(a.Key)
 	if err != nil {
 		return "", err
 	}
@@ -86,7 +86,7 @@ func (a *assertion) generate(now time.Time) (string, error) {
 
 	var template struct{ Header, Payload map[string]any }
 	if a.Template != "" {
-		if text, err = os.ReadFile(a.Template); err != nil {
+		if text, err = textfile.Read(a.Template); err != nil {
 			return "", err
 		}
 		if err := json.Unmarshal(text, &template); err != nil {

@@ -8,10 +8,10 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/base/web"
 )
 
@@ -64,7 +64,7 @@ func (e *statusError) Error() string {
 // Get returns the content of an http, https or file URL.
 func (c *Client) Get(ctx context.Context, from *url.URL) ([]byte, error) {
 	if from.Scheme == "file" {
-		return os.ReadFile(from.Path)
+		return textfile.Read(from.Path)
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, from.String(), nil)
 	if err != nil {

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"log/slog"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
@@ -213,7 +213,7 @@ func (s Settings) rules(log *slog.Logger) (Rules, error) {
 func (s Settings) client(endpoint *url.URL, errs *[]error) *Client {
 	ms := func(key string) time.Duration { return time.Duration(s.number(key, 0, errs)) * time.Millisecond }
 	option := func(key string) (string, bool) { v, set := s.Options[key]; return v, set }
-	secure, err := auth.LoadTLS(option, os.ReadFile)
+	secure, err := auth.LoadTLS(option, textfile.Read)
 	if err != nil {
 		*errs = append(*errs, err)
 		return nil

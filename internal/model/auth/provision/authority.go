@@ -17,6 +17,8 @@ import (
 	"os"
 	"slices"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/base/textfile"
 )
 
 // Certificate lifetimes. Browsers reject server certificates that are valid for more than 825 days.
@@ -35,7 +37,7 @@ type authority struct {
 
 // openAuthority reads the authority in a directory, or creates it.
 func openAuthority(certFile, keyFile string, now time.Time) (*authority, error) {
-	certText, err := os.ReadFile(certFile)
+	certText, err := textfile.Read(certFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return newAuthority(certFile, keyFile, now)
 	}
@@ -43,7 +45,7 @@ func openAuthority(certFile, keyFile string, now time.Time) (*authority, error) 
 		return nil, err
 	}
 
-	keyText, err := os.ReadFile(keyFile)
+	keyText, err := textfile.Read(keyFile)
 	if err != nil {
 		return nil, fmt.Errorf("Failed to read the certificate authority's key, which is needed to issue certificates: %w", err)
 	}

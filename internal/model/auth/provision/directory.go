@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
@@ -141,7 +142,7 @@ func (d *Directory) file(name string) string { return filepath.Join(d.path, name
 // certificate that drops any name.
 func (d *Directory) findHosts(certFile string, hosts []string) error {
 	d.Hosts = slices.Concat(hosts, defaultHosts)
-	switch text, err := os.ReadFile(certFile); {
+	switch text, err := textfile.Read(certFile); {
 	case err == nil:
 		old, err := parseCertificate(text)
 		if err != nil {
@@ -161,7 +162,7 @@ func (d *Directory) findHosts(certFile string, hosts []string) error {
 // openLogins reads the passwords of the nodes and of the administrator, or creates them.
 func openLogins(file string) (config.Properties, error) {
 	logins := config.Properties{}
-	switch text, err := os.ReadFile(file); {
+	switch text, err := textfile.Read(file); {
 	case err == nil:
 		if logins, err = config.Parse(bytes.NewReader(text)); err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)

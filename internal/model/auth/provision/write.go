@@ -5,12 +5,12 @@ import (
 	"embed"
 	"fmt"
 	"net"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"text/template"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
@@ -76,7 +76,7 @@ func (d *Directory) writeNode(dir string, values map[string]any) error {
 
 	// The tools in a container also need client.properties.
 	for _, name := range []string{"jaas.conf", "client.properties"} {
-		text, err := os.ReadFile(d.file(filepath.Join(nodeDir(1), name)))
+		text, err := textfile.Read(d.file(filepath.Join(nodeDir(1), name)))
 		if err != nil {
 			text, err = render(name, values) // normally, there is no file to copy yet
 		}

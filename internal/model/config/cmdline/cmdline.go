@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
@@ -40,7 +41,7 @@ func ReadSecurity(path string) (security config.Properties, servers string, _ er
 	if err != nil {
 		return nil, "", err
 	}
-	if props, err = props.Resolve(config.Sources{Env: os.LookupEnv, File: os.ReadFile}); err != nil {
+	if props, err = props.Resolve(config.Sources{Env: os.LookupEnv, File: textfile.Read}); err != nil {
 		return nil, "", fmt.Errorf("failed to read %s: %w", path, err)
 	}
 	return Security(props), props["bootstrap.servers"], nil

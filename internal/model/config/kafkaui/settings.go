@@ -20,6 +20,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
@@ -216,7 +217,7 @@ func (s Settings) readLocations(env Settings, suffix string) (err error) {
 
 // read overrides the settings with those of a file. It is not an error if an optional file is missing.
 func (s Settings) read(path string, optional bool) error {
-	text, err := os.ReadFile(path)
+	text, err := textfile.Read(path)
 	// Docker mounts an empty directory in place of a file that does not exist.
 	if optional && (errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.EISDIR) || errors.Is(err, syscall.ENOTDIR)) {
 		return nil

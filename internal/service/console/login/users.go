@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/model/auth/weblogin"
 )
 
@@ -69,7 +70,7 @@ func (u *users) load() error {
 		return fmt.Errorf("console users file %s is larger than %d bytes", u.path, maxUsersBytes)
 	}
 
-	b, err := os.ReadFile(u.path)
+	b, err := textfile.Read(u.path)
 	if err != nil {
 		return fmt.Errorf("failed to read the console users file: %w", err)
 	}

@@ -23,6 +23,8 @@ import (
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"
 	"golang.org/x/sync/singleflight"
+
+	"github.com/brolga-io/brolga/internal/base/textfile"
 )
 
 // addEnvironment completes the options from the variables of the Azure CLI, unless they name another account.
@@ -193,7 +195,7 @@ func entraToken(ctx context.Context, transport http.RoundTripper) (*oauth2.Token
 
 	secret := cfg.ClientSecret
 	if secret == "" {
-		assertion, err := os.ReadFile(os.Getenv("AZURE_FEDERATED_TOKEN_FILE")) // every time, because Kubernetes rotates it
+		assertion, err := textfile.Read(os.Getenv("AZURE_FEDERATED_TOKEN_FILE")) // every time, because Kubernetes rotates it
 		if err != nil {
 			return nil, err
 		}
