@@ -210,6 +210,7 @@ func TestOffsetFiles(t *testing.T) {
 		{"orders, 0, 2,", consumer, 0, "g orders 0 2"},
 		{"other,orders,0,3", consumer, 0, "No reset plan for group g"},
 		{"orders,0,-1", consumer, 1, "Invalid negative offset"},
+		{"orders,0,-1", strings.Replace(consumer, "consumer", "share", 1), 1, "Invalid negative offset"},
 		{"orders;0;2", consumer, 0, "line 1 .* semicolons"},
 		{"topic,partition,offset\norders,0,2", consumer, 0, "line 1 .* header"},
 		{"orders,0,2,", application, 0, "Partition: 0 Offset: 2"},

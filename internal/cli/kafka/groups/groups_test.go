@@ -2,7 +2,6 @@ package groups
 
 import (
 	"fmt"
-	"path/filepath"
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
