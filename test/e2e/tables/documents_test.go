@@ -4,6 +4,7 @@ package tables
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
@@ -94,5 +95,32 @@ func TestGuideAndOfferedQueries(t *testing.T) {
 		if output := s.run(language, table.Queries[i].Text); !regexp.MustCompile("'ada'|616461").MatchString(output) {
 			t.Errorf("%s printed %s", table.Queries[i].Text, output)
 		}
+	}
+}
+
+// duckdbCommand stands in for DuckDB's command, of which the tests have the Python module.
+const duckdbCommand = `duckdb() { "$PYTHON" -c 'import duckdb, sys; duckdb.execute(sys.argv[2])' "$@"; }; `
+
+func TestCSVThroughDuckDB(t *testing.T) {
+	s := newStudent(t)
+	const customers = "id,name,zip\n1,\"Smith, Ann\",01234\n2,\"Zoë \"\"Z\"\"\",\n"
+	dir := t.TempDir()
+	check(t, os.WriteFile(dir+"/customers.csv", []byte("\ufeff"+strings.ReplaceAll(customers, "\n", "\r\n")), 0o600))
+
+	script := fmt.Sprintf("PYTHON=%q; cd %q; %s", installed(t, "python/venv/bin/python", "readers"), dir, duckdbCommand)
+	for _, b := range harness.CodeBlocks(t, "docs/use/cli.md") {
+		if b.Heading == "Load and save CSV" {
+			script += b.Text
+		}
+	}
+	s.run("sh", script)
+
+	if got := s.run("sh", "brolga consume customers --format '%k;'"); got != "1;2;" {
+		t.Errorf("got the keys %q, want 1;2;", got)
+	}
+	saved, err := os.ReadFile(dir + "/saved.csv")
+	check(t, err)
+	if string(saved) != customers {
+		t.Errorf("saved\n%swant\n%s", saved, customers)
 	}
 }

@@ -2,11 +2,13 @@ package records
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -25,11 +27,12 @@ import (
 const (
 	inputLines = "lines"
 	inputJSON  = "json"
+	inputArray = "array"
 )
 
 // producer is an invocation of brolga produce.
 type producer struct {
-	input, separator                             string
+	input, separator, keyField                   string
 	key, value                                   []byte // nil unless given
 	valueFile                                    string
 	headers                                      []kgo.RecordHeader
@@ -43,6 +46,7 @@ type producer struct {
 	action.Call
 	writer     *records.Producer
 	warnedKeys bool
+	blankLines atomic.Int64 // skipped so far; the input may still be being read when a write fails
 }
 
 // ProduceCommand returns brolga produce.
@@ -56,18 +60,21 @@ func ProduceCommand(env *process.Env) *cobra.Command {
 		Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
 		Long: "Write one record for each line of standard input to an existing topic. Keys are assigned to partitions as by the Java " +
 			"producer. The command stops at the first line that is invalid or rejected, and says how many records it has written.\n\n" +
+			"The input is UTF-8, or UTF-16 with a byte order mark, and blank lines are skipped. With --raw, plain lines are bytes, " +
+			"and an empty line is an empty record. With --input array, each element of a JSON array is a value.\n\n" +
 			"If the schema registry has the subject TOPIC-value, each value must be JSON that matches its latest version, and is serialized " +
 			"with it. The same applies to keys and TOPIC-key. --raw writes the bytes as they are. A Protobuf schema's first " +
 			"message is the default. With --proto or --proto-subject, JSON values are serialized as --value-message, without a schema ID.\n\n" +
 			`With --input json, each line is a record such as {"key": "k", "value": "v"}, optionally with headers, a partition and a ` +
-			"timestamp. The output of brolga consume --json and of kcat -J is recognized without that flag. The former is reproduced " +
-			"byte for byte, unless it has to be serialized with the topic's schema. A schema ID is kept only if it stands for the " +
-			"same schema in this cluster's registry.",
+			"timestamp. The output of brolga consume --json, the console's NDJSON export and the output of kcat -J are recognized " +
+			"without that flag. The first two are reproduced byte for byte, unless they have to be serialized with the topic's schema. " +
+			"A schema ID is kept only if it stands for the same schema in this cluster's registry.",
 		Example: "brolga produce orders --key alice --value paid --header source=cli\n\n# Lines of the form key:value\n" +
-			"brolga produce orders --key-separator : < orders.txt\n\n# Serialize JSON with an earlier schema\n" +
+			"brolga produce orders --key-separator : < orders.txt\n\n# The elements of a JSON array, each with its field id as the key\n" +
+			"brolga produce orders --input array --key-field id < orders.json\n\n# Serialize JSON with an earlier schema\n" +
 			"brolga produce orders --value-schema orders-value:1 < orders.jsonl\n\n# Delete a key from a compacted topic\n" +
 			"brolga produce customers --key alice --tombstone",
-		Run: action.Connected(p.run, action.AtMostOne("key", "key-separator"),
+		Run: action.Connected(p.run, action.AtMostOne("key", "key-separator", "key-field"), action.Excludes("key-field", "tombstone"),
 			action.AtMostOne("value", "value-file", "tombstone", "key-separator"),
 			action.AtMostOne("partition", "repartition"), action.Excludes("value-schema", "proto", "proto-subject"), p.checkFlags, p.readValueFile),
 	})
@@ -87,11 +94,12 @@ func ProduceCommand(env *process.Env) *cobra.Command {
 	flags.Var(literal(&p.value), "value", "write one record with this `value` instead of reading standard input")
 	flags.StringVar(&p.valueFile, "value-file", "", "write one record whose value is this whole `file`, or - for standard input")
 	flags.StringVar(&p.separator, "key-separator", "", "`text` between the key and the value in each line; \\t is a tab")
+	flags.StringVar(&p.keyField, "key-field", "", "take each key from the top-level field of the JSON value that has this `name`")
 	flags.BoolVar(&p.tombstone, "tombstone", false, "write a null value for --key, or else for each key on standard input")
 	flags.VarP(&flagtype.ParsedFlag{Parse: p.addHeader}, "header", "H",
 		"header for all records as `name=value` or name:value; can be repeated")
 	flags.VarP(flagtype.Number(&p.partition, 0, math.MaxInt32), "partition", "p", "write all records to this `partition`")
-	flagtype.ChoiceFlag(env, cmd, &p.input, "input", "`format` of standard input", inputLines, inputJSON)
+	flagtype.ChoiceFlag(env, cmd, &p.input, "input", "`format` of standard input", inputLines, inputJSON, inputArray)
 	flags.BoolVar(&p.repartition, "repartition", false, "ignore the partitions in JSON records")
 	flags.BoolVar(&p.newTimestamps, "new-timestamps", false, "ignore the timestamps in JSON records")
 	flags.BoolVar(&p.raw, "raw", false, "write keys and values as they are, unless another flag selects a schema")
@@ -141,12 +149,16 @@ func schemaFlag(into **codec.RecordSchema) pflag.Value {
 	}}
 }
 
-// checkFlags rejects the flags that do not apply to the input format. parseLine calls it again once it has detected the format.
+// checkFlags rejects the flags that do not apply to the input format. chooseInput calls it again once it has detected the format.
 func (p *producer) checkFlags(c *native.Call) error {
-	if forLines := action.Given(c, "value", "value-file", "key-separator", "tombstone"); p.input == inputJSON && len(forLines) > 0 {
+	if p.input == "" {
+		return nil
+	}
+
+	if forLines := action.Given(c, "value", "value-file", "key-separator", "tombstone"); p.input != inputLines && len(forLines) > 0 {
 		return native.Usagef("--%s cannot be combined with JSON records; to treat them as text, add --input lines", forLines[0])
 	}
-	if forJSON := action.Given(c, "repartition", "new-timestamps"); p.input == inputLines && len(forJSON) > 0 {
+	if forJSON := action.Given(c, "repartition", "new-timestamps"); p.input != inputJSON && len(forJSON) > 0 {
 		return native.Usagef("--%s requires --input json", forJSON[0])
 	}
 	return nil
@@ -201,6 +213,9 @@ func (p *producer) run(c action.Call, args []string) (err error) {
 	if total == 1 && !c.DryRun {
 		change.Message += fmt.Sprintf(" at offset %d of partition %d", result.Partitions[0].First, result.Partitions[0].Partition)
 	}
+	if skipped := int(p.blankLines.Load()); skipped > 0 {
+		change.Message += "; " + wording.Count(skipped, "blank line") + " skipped"
+	}
 	change.Message += "."
 	if err != nil {
 		change.Errors = []string{err.Error()}
@@ -209,11 +224,18 @@ func (p *producer) run(c action.Call, args []string) (err error) {
 }
 
 // prepare applies the flags to a record.
-func (p *producer) prepare(record *parsedRecord) error {
-	if p.key != nil {
-		record.Key = p.key
+func (p *producer) prepare(record *parsedRecord) (err error) {
+	key := p.key
+	if p.keyField != "" {
+		if key, err = p.keyFrom(record.Value); err != nil {
+			return err
+		}
+	}
+	if key != nil {
+		record.Key = key
 		record.keyOrigin = origin{}
 	}
+
 	if p.repartition || p.partition != nil {
 		record.Partition = int32(flagtype.ValueOr(p.partition, records.AnyPartition))
 	}
@@ -239,4 +261,21 @@ func (p *producer) prepare(record *parsedRecord) error {
 		p.Warn("The records keep their partitions, although the Java producer would choose others for their keys. See --repartition.")
 	}
 	return nil
+}
+
+// keyFrom returns the key that --key-field selects in a value.
+func (p *producer) keyFrom(value []byte) ([]byte, error) {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(value, &fields) != nil {
+		return nil, fmt.Errorf("the value is not a JSON object, so it has no field %q", p.keyField)
+	}
+
+	switch field := fields[p.keyField]; {
+	case field == nil, string(field) == "null":
+		return nil, fmt.Errorf("the field %q is missing or null", p.keyField)
+	case p.keys.encoder != nil:
+		return field, nil // a schema takes JSON, so a string keeps its quotes
+	default:
+		return partBytes("key", field, "")
+	}
 }

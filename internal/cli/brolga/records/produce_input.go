@@ -1,7 +1,6 @@
 package records
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"context"
@@ -18,8 +17,6 @@ import (
 )
 
 const (
-	// maxLineBytes leaves room for the largest record in base64.
-	maxLineBytes = 2 * records.MaxBatchBytes
 	// readAheadBytes and readAheadRecords limit the records that have been read, but not written.
 	readAheadBytes   = 4 << 20
 	readAheadRecords = 20_000
@@ -46,7 +43,27 @@ func (p *producer) copyInput(result *records.Produced) error {
 	var readErr error // valid once queue is closed
 	go func() {
 		defer close(queue)
-		readErr = p.readInput(ctx, queue, memory)
+		readErr = p.readInput(func(line int, text []byte) error {
+			record, err := p.parse(text)
+			if err == nil {
+				err = p.prepare(record)
+			}
+			if err != nil {
+				return fmt.Errorf("line %d: %w", line, err)
+			}
+
+			// Acquire would block until ctx ends for more than the semaphore's size.
+			size := int64(min(len(text), readAheadBytes))
+			if err := memory.Acquire(ctx, size); err != nil {
+				return err
+			}
+			select {
+			case queue <- inputRecord{record.Record, line, size}:
+				return nil
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+		})
 	}()
 
 	for ctx.Err() == nil {
@@ -76,56 +93,21 @@ func (p *producer) copyInput(result *records.Produced) error {
 	return ctx.Err()
 }
 
-// readInput parses and prepares each line of standard input, and sends it to queue once it has acquired memory for it.
-func (p *producer) readInput(ctx context.Context, queue chan<- inputRecord, memory *semaphore.Weighted) error {
-	lines := bufio.NewScanner(p.Env.Stdin)
-	lines.Buffer(make([]byte, 64<<10), maxLineBytes)
-	line := 1
-	for ; lines.Scan() && lines.Err() == nil; line++ { // after an error, Scan returns the incomplete last line
-		if p.input == inputJSON && len(bytes.TrimSpace(lines.Bytes())) == 0 {
-			continue
-		}
-
-		record, err := p.parseLine(lines.Bytes())
-		if err == nil {
-			err = p.prepare(record)
-		}
-		if err != nil {
-			return fmt.Errorf("line %d: %w", line, err)
-		}
-
-		// Acquire would block until ctx ends for more than the semaphore's size.
-		size := int64(min(len(lines.Bytes()), readAheadBytes))
-		if err := memory.Acquire(ctx, size); err != nil {
-			return err
-		}
-		select {
-		case queue <- inputRecord{record.Record, line, size}:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+// chooseInput determines the format from the first line that is not blank.
+func (p *producer) chooseInput(line []byte) (err error) {
+	if p.input, err = detectInput(line); err != nil {
+		return err
 	}
-
-	switch err := lines.Err(); {
-	case errors.Is(err, bufio.ErrTooLong):
-		return fmt.Errorf("line %d is longer than %d MiB", line, maxLineBytes>>20)
-	case err != nil:
-		return fmt.Errorf("failed to read line %d: %w", line, err)
+	if p.input == inputJSON {
+		p.Env.Errln("Reading each line as a whole record, as with --input json.")
 	}
-	return nil
+	return p.checkFlags(p.Call.Call)
 }
 
-// parseLine turns a line into a record. Without --input, the first line determines the format.
-func (p *producer) parseLine(line []byte) (*parsedRecord, error) {
-	if p.input == "" {
-		var err error
-		if p.input, err = detectInput(line); err != nil {
-			return nil, err
-		}
-		if p.input == inputJSON {
-			p.Env.Errln("Reading each line as a whole record, as with --input json.")
-		}
-		if err := p.checkFlags(p.Call.Call); err != nil {
+// parse turns a line, or an element of an array, into a record.
+func (p *producer) parse(line []byte) (*parsedRecord, error) {
+	if p.input == "" && !isBlank(line) {
+		if err := p.chooseInput(line); err != nil {
 			return nil, err
 		}
 	}

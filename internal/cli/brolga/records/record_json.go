@@ -6,11 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/go-json-experiment/json/jsontext"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/cli/native"
@@ -18,22 +20,36 @@ import (
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 )
 
+// The files that are refused with the same advice, with and without --input json.
+var (
+	errArray     = native.Usagef("this looks like a JSON array; add --input array to write its elements, or --input lines to write each line")
+	errOldExport = errors.New("this is an export from an earlier release of the console, which may be newest first and lack the " +
+		"original bytes; export the records again, or use brolga consume --json")
+)
+
 // detectInput returns the format of an input by its first line, or an error if the user has to choose.
 func detectInput(line []byte) (string, error) {
-	if string(bytes.TrimSpace(line)) == "{" {
+	line = bytes.TrimSpace(line)
+	if string(line) == "{" {
 		return "", native.Usagef("each line would become a record; use jq -c to put JSON on one line, or --value-file, or --input lines")
+	}
+	// A line such as "[INFO] started" is invalid JSON rather than incomplete.
+	if _, err := jsontext.NewDecoder(bytes.NewReader(line)).ReadValue(); errors.Is(err, io.ErrUnexpectedEOF) && line[0] == '[' {
+		return "", errArray
 	}
 
 	var fields map[string]json.RawMessage
 	_ = json.Unmarshal(line, &fields) // other text has no fields
 	count := func(names ...string) int {
-		return len(slices.DeleteFunc(names, func(name string) bool { return fields[name] == nil }))
+		return len(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return fields[name] == nil }))
 	}
 	all := []string{"topic", "partition", "offset", "timestamp", "key", "value", "headers"}
 	kcat := []string{"topic", "partition", "offset", "ts", "key", "payload"}
 	switch {
 	case count(all...) == len(all), count(kcat...) == len(kcat):
 		return inputJSON, nil
+	case fields["topic"] == nil && count(all...) == len(all)-1 && fields["offset"][0] == '"':
+		return "", errOldExport
 	case count("value") > 0 && count("key", "headers", "partition", "valueEncoding", "valueOriginal") > 0:
 		return "", native.Usagef("this looks like a whole record; add --input json if it is, or --input lines to write it as a value")
 	}
@@ -71,6 +87,9 @@ func fromJSON(line []byte) (*parsedRecord, error) {
 	decoder.DisallowUnknownFields()
 	switch err := decoder.Decode(&parsed); {
 	case err != nil:
+		if _, err := detectInput(line); errors.Is(err, errArray) || errors.Is(err, errOldExport) {
+			return nil, err
+		}
 		return nil, fmt.Errorf(`%s; expected a record such as {"key": "k", "value": "v", "headers": {"name": "v"}}`, explainJSON(err))
 	case len(bytes.TrimSpace(line[decoder.InputOffset():])) > 0:
 		return nil, errors.New("there is more text after the record")
