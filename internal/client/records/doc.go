@@ -4,8 +4,7 @@
 //   - Reading: [ReadWriter.Plan] turns a query into offsets, and a [Scan] reads them, applies the filter and merges the partitions. A
 //     [Reader] adds what a consumer needs, such as following a topic.
 //   - Decoding: a [Decoder] converts keys, values and headers to text.
-//   - Rendering: [NewJSONRecord] converts a record for brolga consume and the proxy, [MessageOf] for display, and [NewExportedRecord]
-//     for a download.
+//   - Rendering: [NewJSONRecord] converts a record for brolga consume, the console's export and the proxy, and [MessageOf] for display.
 //   - Writing: a [Producer] writes a stream of records, [Write] a single batch, and [Plan.NewRedrive] sends dead letters back.
 //
 // The subpackages work without this one. A program that tracks its own offsets needs only rangeread, which fetches ranges of offsets,

@@ -19,8 +19,8 @@ import (
 	"github.com/brolga-io/brolga/internal/client/records/serde"
 )
 
-// JSONRecord is a record as brolga consume --json and the HTTP proxy's events have it, and as brolga produce reads it. T is any for
-// printing, and json.RawMessage for reading, when a key or a value can be any JSON.
+// JSONRecord is a record as brolga consume --json, the console's export and the HTTP proxy's events have it, and as brolga produce reads
+// it. T is any for printing, and json.RawMessage for reading, when a key or a value can be any JSON.
 type JSONRecord[T any] struct {
 	Topic     string `json:"topic"`
 	Partition *int32 `json:"partition"`

@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -186,72 +185,4 @@ func describeInternal(record *kgo.Record) string {
 		}
 	}
 	return ""
-}
-
-// ExportedRecord is a line of an NDJSON export. A part that names a deserializer contains the decoded
-// text. All other parts contain their raw bytes in Encoding.
-type ExportedRecord struct {
-	Partition         int32            `json:"partition"`
-	Offset            jsontype.Int64   `json:"offset"`
-	Timestamp         jsontype.Int64   `json:"timestamp"`
-	Key               *string          `json:"key"`
-	Value             *string          `json:"value"`
-	KeyDeserializer   string           `json:"keyDeserializer,omitempty"`
-	ValueDeserializer string           `json:"valueDeserializer,omitempty"`
-	Encoding          Encoding         `json:"encoding,omitempty"`
-	Headers           []exportedHeader `json:"headers"`
-
-	// A schema is present only if the part was decoded with it. Otherwise the error says why not.
-	KeySchema   *codec.RecordSchema `json:"keySchema,omitempty"`
-	ValueSchema *codec.RecordSchema `json:"valueSchema,omitempty"`
-	KeyError    string              `json:"keyError,omitempty"`
-	ValueError  string              `json:"valueError,omitempty"`
-}
-
-type exportedHeader struct {
-	Name         string  `json:"name"`
-	Value        *string `json:"value"`
-	Deserializer string  `json:"deserializer,omitempty"`
-}
-
-// NewExportedRecord writes the parts that were not decoded as text if all of them are UTF-8, otherwise in base64.
-func NewExportedRecord(decoded DecodedRecord) ExportedRecord {
-	record := decoded.Record
-	out := ExportedRecord{
-		Partition: record.Partition, Offset: jsontype.Int64(record.Offset), Timestamp: jsontype.Int64(record.Timestamp.UnixMilli()),
-	}
-
-	isBinary := func(p codec.Part) bool { return !utf8.Valid(p.Text) }
-	if isBinary(decoded.Key) || isBinary(decoded.Value) || slices.ContainsFunc(decoded.Headers, isBinary) {
-		out.Encoding = EncodingBase64
-	}
-
-	export := func(p codec.Part) (text *string, deserializer string) {
-		switch {
-		case p.Raw == nil:
-			return nil, ""
-		case p.Converted():
-			return new(string(p.Text)), p.Format
-		case out.Encoding == EncodingBase64:
-			return new(base64.StdEncoding.EncodeToString(p.Raw)), ""
-		}
-		return new(string(p.Raw)), ""
-	}
-
-	out.Key, out.KeyDeserializer = export(decoded.Key)
-	out.Value, out.ValueDeserializer = export(decoded.Value)
-	out.KeyError, out.ValueError = decoded.Key.Problem, decoded.Value.Problem
-	if decoded.Key.Converted() {
-		out.KeySchema = decoded.Key.Schema()
-	}
-	if decoded.Value.Converted() {
-		out.ValueSchema = decoded.Value.Schema()
-	}
-
-	out.Headers = make([]exportedHeader, len(record.Headers))
-	for i, h := range record.Headers {
-		out.Headers[i].Name = ValidUTF8(h.Key)
-		out.Headers[i].Value, out.Headers[i].Deserializer = export(decoded.Headers[i])
-	}
-	return out
 }

@@ -83,31 +83,3 @@ func TestListShowsAnEscapedMatch(t *testing.T) {
 		t.Errorf("got the excerpt %q, want %q", got, want)
 	}
 }
-
-func TestExport(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	f.topic("t", 2)
-	f.fill("t", 2, 10, func(i int) string { return fmt.Sprintf(`{"id":%d}`, 9007199254740993+int64(i)) })
-	raw := "AP8="
-	f.write("t", &kgo.Record{Key: []byte{0, 0xff}, Value: []byte{0, 0xff}})
-	p, err := f.Plan(t.Context(), "t", records.MessageQuery{Position: records.PositionOldest})
-	f.check(err)
-	var rows []records.ExportedRecord
-	f.check(p.Scan(records.LongBudget).Run(t.Context(), func(r *kgo.Record) error {
-		rows = append(rows, records.NewExportedRecord(p.Decoder.Decode(r)))
-		return nil
-	}))
-	if len(rows) != 11 {
-		t.Fatalf("exported %d rows, want 11", len(rows))
-	}
-	if got, want := *rows[3].Value, `{"id":9007199254740996}`; got != want {
-		t.Fatalf("row 3: got value %s, want %s", got, want)
-	}
-	if got := rows[10].Encoding; got != records.EncodingBase64 {
-		t.Fatalf("row 10: got encoding %q, want %q", got, records.EncodingBase64)
-	}
-	if got := *rows[10].Value; got != raw {
-		t.Fatalf("row 10: got value %q, want %q", got, raw)
-	}
-}

@@ -397,13 +397,10 @@ func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
 	}
 
 	switch {
-	case part.Converted() && part.Framed != nil:
-		return Decoded{Text: part.Text, Deserializer: part.Format, Schema: part.Framed.Identity(), Exact: part.Framed.Editable}
 	case part.Converted():
-		if deserializer.detects() {
+		if part.Framed == nil && deserializer.detects() {
 			r.warn("Some binary data looks like the format " + part.Format + ", and is decoded as such. See --raw and the deserializer flags.")
 		}
-		return Decoded{Text: part.Text, Deserializer: part.Format}
 	case part.Schema().HasID() && r.noRegistry != nil:
 		part.Problem = fmt.Sprintf("Data that appears to have a schema is not decoded: %v.", r.noRegistry)
 		r.warn(part.Problem)
@@ -413,7 +410,18 @@ func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
 	case part.Problem != "":
 		r.warn(fmt.Sprintf("Offset %d of partition %d: %s", record.Offset, record.Partition, part.Problem))
 	}
-	return Decoded{Text: part.Text, Problem: part.Problem}
+	return DecodedOf(part)
+}
+
+// DecodedOf converts a key or a value for NewJSONRecord.
+func DecodedOf(part codec.Part) Decoded {
+	switch {
+	case !part.Converted():
+		return Decoded{Text: part.Text, Problem: part.Problem}
+	case part.Framed == nil:
+		return Decoded{Text: part.Text, Deserializer: part.Format}
+	}
+	return Decoded{Text: part.Text, Deserializer: part.Format, Schema: part.Framed.Identity(), Exact: part.Framed.Editable}
 }
 
 // NewRedrive returns a job for the selected dead letters, without a budget. The Records and Search of opts must be empty. Each job

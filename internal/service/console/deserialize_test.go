@@ -62,19 +62,19 @@ func TestDecodedValuesAreListedSearchedAndExported(t *testing.T) {
 			t.Errorf("single record: got %+v, want %+v", full.Value, m.Value)
 		}
 		_, body := w.send("GET", "topics/t/messages/export"+query, nil)
-		if rows := readLines[records.ExportedRecord](t, body); len(rows) != 1 {
+		if rows := readLines[exportedLine](t, body); len(rows) != 1 {
 			t.Errorf("export of %s: got %d rows, want 1: %s", c.text, len(rows), body)
 		} else if *rows[0].Value != c.text {
 			t.Errorf("export of %s: value is %q", c.text, *rows[0].Value)
-		} else if rows[0].ValueDeserializer != c.deserializer {
-			t.Errorf("export of %s: deserializer is %q, want %q", c.text, rows[0].ValueDeserializer, c.deserializer)
+		} else if got := rows[0].ValueOriginal.Deserializer; got != c.deserializer {
+			t.Errorf("export of %s: deserializer is %q, want %q", c.text, got, c.deserializer)
 		}
 	}
 	if page := get[view.MessagePage](w, "GET", "topics/t/messages?filter="+url.QueryEscape("key.id > 2000"), nil); len(page.Messages) != 1 {
 		t.Errorf("filter on a CBOR key returned %d records, want 1", len(page.Messages))
 	}
-	if _, body := w.send("GET", "topics/t/messages/export?raw=true&q=1234}", nil); !strings.Contains(body, `"value":"gaJpZM0E0g=="`) {
-		t.Errorf("raw export: %s", body)
+	if _, body := w.send("GET", "topics/t/messages/export?q=1234}", nil); !strings.Contains(body, `"base64":"gaJpZM0E0g=="`) {
+		t.Errorf("the export lacks the original bytes: %s", body)
 	}
 	page := get[view.MessagePage](w, "GET", "topics/t/messages?valueDeserializer=long&keyDeserializer=long&q=cd+04", nil)
 	if len(page.Messages) != 1 || page.Messages[0].Value.Error != "Failed to decode as long: expected 8 bytes, got 7" {

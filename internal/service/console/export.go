@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"mime"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -23,6 +22,8 @@ import (
 
 // exportMessages downloads all records that match a query, without truncating them.
 func (c *call) exportMessages(query view.ExportQuery) error {
+	asCSV := query.Format == "csv"
+	query.Control = query.Control && asCSV // brolga produce would write a transaction marker as an ordinary record
 	plan, err := c.cluster.Records.Plan(c, c.pathValue("topic"), query.MessageQuery)
 	if err != nil {
 		return err
@@ -30,6 +31,11 @@ func (c *call) exportMessages(query view.ExportQuery) error {
 
 	plan.Strict = true // once the headers are sent, the file cannot be marked as partial
 	plan.Decoder.Schemas.Wait = codec.ExportWait
+	if !asCSV && !plan.Cursor.Forward {
+		if err := c.turnOldestFirst(plan); err != nil {
+			return err
+		}
+	}
 
 	name := plan.Topic.Name
 	if len(plan.Unavailable) > 0 {
@@ -38,38 +44,20 @@ func (c *call) exportMessages(query view.ExportQuery) error {
 	}
 
 	extension, contentType := ".ndjson", "application/x-ndjson; charset=utf-8"
-	if query.Format == "csv" {
+	if asCSV {
 		extension, contentType = ".csv", "text/csv; charset=utf-8"
 	}
 	c.w.Header().Set("Content-Type", contentType)
 	c.w.Header().Set("Content-Disposition", attachment(name+extension))
 
-	out := &exporter{control: http.NewResponseController(c.w), w: c.w, table: csv.NewWriter(c.w), csv: query.Format == "csv"}
+	out := &exporter{control: http.NewResponseController(c.w), w: c.w, table: csv.NewWriter(c.w), csv: asCSV}
 	if out.csv {
 		// The CSV writer buffers, and returns an error of the connection from a later Write.
-		_ = out.table.Write([]string{
-			"partition", "offset", "timestamp", "key", "value", "headers", "encoding", "keyDeserializer", "valueDeserializer",
-			"keyError", "valueError",
-		})
+		_ = out.table.Write(csvColumns)
 	}
 
-	scan := plan.Scan(records.LongBudget)
-	scan.KeepUndecodable = true
-	if scan.Times != nil {
-		scan.Times.Exhaustive = true // a file cannot name the offsets that were not read
-	}
-	err = scan.Run(c, func(r *kgo.Record) error {
-		if query.Limit > 0 && out.written == query.Limit {
-			return records.ErrStopScan
-		}
-		decoded := records.RawRecord(r)
-		if !query.Raw {
-			decoded = plan.Decoder.Decode(r)
-		} else if plan.Filter != nil { // mark the records that are included only because they might match
-			seen := plan.Decoder.Decode(r)
-			decoded.Key.Problem, decoded.Value.Problem = seen.Key.Problem, seen.Value.Problem
-		}
-
+	_, err = c.scanExport(plan, func(r *kgo.Record) error {
+		decoded := plan.Decoder.Decode(r)
 		encoded := exportMemory(decoded)
 		if err := c.memory.add(encoded); err != nil {
 			return err
@@ -77,11 +65,6 @@ func (c *call) exportMessages(query view.ExportQuery) error {
 		defer c.memory.release(encoded)
 		return out.write(decoded)
 	})
-
-	err = cmp.Or(err, scan.CheckFinished())
-	if err == nil && scan.Deleted.Count > 0 {
-		err = &failure.Error{Status: http.StatusConflict, Code: failure.CodeNotAvailable, Message: scan.Progress.Warning}
-	}
 
 	_ = out.control.SetWriteDeadline(time.Now().Add(responseTimeout)) // if this fails, so does the write
 	// If nothing has been sent yet, the client can still get an ordinary error response.
@@ -98,6 +81,47 @@ func (c *call) exportMessages(query view.ExportQuery) error {
 		return ignoreDisconnect(out.control.SetWriteDeadline(time.Unix(1, 0))) // a deadline in the past
 	}
 	return nil
+}
+
+// turnOldestFirst makes a plan that reads backward read the same records forward, in which order a copy has to be written.
+func (c *call) turnOldestFirst(plan *records.Plan) error {
+	starts := plan.Cursor.Stop
+	if plan.Query.Limit > 0 { // the limit selects the newest records, so find where those start
+		rest, err := c.scanExport(plan, func(*kgo.Record) error { return nil })
+		if err != nil {
+			return err
+		}
+		starts = rest.At
+	}
+
+	plan.Cursor = records.Cursor{Forward: true, At: starts, Stop: plan.Cursor.At}
+	return nil
+}
+
+// scanExport calls each for the selected records, up to the query's limit, and returns where it has stopped. It fails if it may have
+// missed any.
+func (c *call) scanExport(plan *records.Plan, each func(*kgo.Record) error) (records.Cursor, error) {
+	scan := plan.Scan(records.LongBudget)
+	scan.KeepUndecodable = true
+	if scan.Times != nil {
+		scan.Times.Exhaustive = true // a file cannot name the offsets that were not read
+	}
+
+	count := 0
+	err := scan.Run(c, func(r *kgo.Record) error {
+		if plan.Query.Limit > 0 && count == plan.Query.Limit {
+			return records.ErrStopScan
+		}
+		count++
+		return each(r)
+	})
+
+	err = cmp.Or(err, scan.CheckFinished())
+	if err == nil && scan.Deleted.Count > 0 {
+		err = &failure.Error{Status: http.StatusConflict, Code: failure.CodeNotAvailable, Message: scan.Progress.Warning}
+	}
+	rest, _ := scan.Cursor()
+	return rest, err
 }
 
 // exportMemory estimates the memory for writing a record. Escapes make the encoder's buffer grow repeatedly, which leaves several
@@ -126,7 +150,7 @@ func exportMemory(decoded records.DecodedRecord) int64 {
 	return max(usual, min(usual+bytesPerEscape*escapes, exclusive))
 }
 
-// exporter writes records as NDJSON or CSV.
+// exporter writes records as CSV, or as NDJSON in the format of brolga consume --json.
 type exporter struct {
 	control  *http.ResponseController
 	w        http.ResponseWriter
@@ -134,12 +158,9 @@ type exporter struct {
 	csv      bool
 	written  int
 	extended time.Time // when the write deadline was last set
-	line     records.ExportedRecord
 }
 
 func (e *exporter) write(d records.DecodedRecord) error {
-	record := d.Record
-
 	// A slow store or a quota can make the wait for a record longer than the timeout for writing it.
 	if time.Since(e.extended) > time.Second {
 		e.extended = time.Now()
@@ -149,42 +170,12 @@ func (e *exporter) write(d records.DecodedRecord) error {
 	}
 
 	e.written++
-	e.line = records.NewExportedRecord(d)
-	if !e.csv {
-		out := json.NewEncoder(e.w) // encode would make a second copy of a large record
-		out.SetEscapeHTML(false)
-		return out.Encode(&e.line)
+	if e.csv {
+		return writeRow(e.table, d)
 	}
-
-	headers := ""
-	if len(record.Headers) > 0 {
-		b, err := encode(e.line.Headers)
-		if err != nil {
-			return err
-		}
-		headers = string(b)
-	}
-
-	return e.table.Write([]string{strconv.Itoa(int(record.Partition)), strconv.FormatInt(record.Offset, 10),
-		record.Timestamp.UTC().Format("2006-01-02T15:04:05.000Z"), cell(e.line.Key), cell(e.line.Value), safeCell(headers),
-		string(e.line.Encoding),
-		e.line.KeyDeserializer, e.line.ValueDeserializer, safeCell(e.line.KeyError), safeCell(e.line.ValueError)})
-}
-
-// cell returns the CSV cell for an optional text.
-func cell(s *string) string {
-	if s == nil {
-		return ""
-	}
-	return safeCell(*s)
-}
-
-// safeCell prefixes an apostrophe to a CSV cell that a spreadsheet would otherwise evaluate as a formula.
-func safeCell(s string) string {
-	if s != "" && strings.ContainsRune("=+-@\t\r", rune(s[0])) {
-		return "'" + s
-	}
-	return s
+	out := json.NewEncoder(e.w) // encode would make a second copy of a large record
+	out.SetEscapeHTML(false)
+	return out.Encode(records.NewJSONRecord(d.Record, records.DecodedOf(d.Key), records.DecodedOf(d.Value), records.NestNone))
 }
 
 // text formats a value, such as a number, for a CSV cell, a command line or a message.

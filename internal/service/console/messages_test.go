@@ -130,7 +130,7 @@ func TestExportFormats(t *testing.T) {
 	w.topic("t", 2)
 	w.fill("t", 2, 10, func(i int) string { return fmt.Sprintf(`{"id":%d}`, 9007199254740993+int64(i)) })
 	_, _, text := w.raw("GET", "/api/v1/clusters/fake/topics/t/messages/export?position=oldest", "")
-	rows := readLines[records.ExportedRecord](t, text)
+	rows := readLines[exportedLine](t, text)
 	if len(rows) != 10 || *rows[3].Key != "key-3" {
 		t.Fatalf("exported %+v", rows)
 	}

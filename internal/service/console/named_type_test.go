@@ -46,7 +46,7 @@ func checkNamedType(w *testEnv, named view.Produce, query string) {
 	_, export := w.send("GET", path+"/export?position=oldest&"+query, nil)
 	for place, got := range map[string]string{
 		"tail":   e.Messages[0].Value.Text,
-		"export": *readLines[records.ExportedRecord](w.t, export)[0].Value,
+		"export": *readLines[exportedLine](w.t, export)[0].Value,
 		"record": get[records.Message](w, "GET", path+"/0/0?"+query, nil).Value.Editable,
 	} {
 		if got != text {

@@ -69,14 +69,14 @@ func TestFramedRecordsAreDecodedEverywhere(t *testing.T) {
 		t.Errorf("list = %+v", got)
 	}
 	_, export := w.send("GET", "topics/orders/messages/export?position=oldest", nil)
-	line := readLines[records.ExportedRecord](t, export)[1]
+	line := readLines[exportedLine](t, export)[1]
 	if *line.Value != text {
 		t.Errorf("export: value is %q, want %q", *line.Value, text)
 	}
-	if line.ValueDeserializer != "schema" {
-		t.Errorf("export: deserializer is %q, want schema", line.ValueDeserializer)
-	} else if line.ValueSchema.ID != 1 {
-		t.Errorf("export: schema ID is %v, want 1", line.ValueSchema.ID)
+	if original := line.ValueOriginal; original.Deserializer != "schema" {
+		t.Errorf("export: deserializer is %q, want schema", original.Deserializer)
+	} else if original.Schema.ID != 1 {
+		t.Errorf("export: schema ID is %v, want 1", original.Schema.ID)
 	}
 	if got := get[view.DeadLetterPage](w, "GET", "topics/orders/dead-letters", nil).Letters[1].Value.Text; got != text {
 		t.Errorf("dead letter = %q", got)
@@ -158,15 +158,19 @@ func TestFramedRecordsSurviveRoundTrips(t *testing.T) {
 		{Value: framed(2, "\x02\x02")}, {Value: []byte("\x02\x02"), Headers: []kgo.RecordHeader{{Key: schema.ValueHeader, Value: framed(2, "")}}},
 	}
 	w.writeOrders(originals...)
-	_, export := w.send("GET", "topics/orders/messages/export?position=oldest&raw=true", nil)
-	for i, line := range readLines[records.ExportedRecord](t, export) {
+	_, export := w.send("GET", "topics/orders/messages/export?position=oldest", nil)
+	for i, line := range readLines[exportedLine](t, export) {
 		at := records.RecordRef{Offset: jsontype.Int64(i)}
 		full := get[records.Message](w, "GET", fmt.Sprint("topics/orders/messages/0/", i), nil)
 		edited := view.NewMessage{From: &at, Value: &full.Value.Editable, ValueSchema: full.Value.Schema}
-		imported := view.NewMessage{Value: line.Value, Encoding: line.Encoding, ValueSchema: line.ValueSchema}
+		imported := view.NewMessage{Value: new(string(line.ValueOriginal.Bytes))}
 		for j, h := range line.Headers {
 			edited.Headers = append(edited.Headers, view.NewHeader{Keep: new(int32(j))})
-			imported.Headers = append(imported.Headers, view.NewHeader{Name: h.Name, Value: h.Value})
+			value, err := records.DecodeBytes(h.Value, h.ValueEncoding)
+			if err != nil {
+				t.Fatal(err)
+			}
+			imported.Headers = append(imported.Headers, view.NewHeader{Name: *h.Name, Value: new(string(value))})
 		}
 		kept := edited
 		kept.Value, kept.Keep = nil, []codec.PayloadPart{codec.PartValue}
@@ -238,11 +242,9 @@ func TestFilteredExportsMarkUndecodableRecords(t *testing.T) {
 	w.writeOrders(&kgo.Record{Value: framed(77, urgentOrder)})
 	const path = "topics/orders/messages/export?q=absent"
 	_, export := w.send("GET", path, nil)
-	reason := readLines[records.ExportedRecord](t, export)[0].ValueError
-	for _, form := range []string{"&raw=true", "&format=csv"} {
-		if _, export := w.send("GET", path+form, nil); reason == "" || !strings.Contains(export, reason) {
-			t.Errorf("%s: %q is missing from %s", form, reason, export)
-		}
+	reason := readLines[exportedLine](t, export)[0].ValueError
+	if _, export := w.send("GET", path+"&format=csv", nil); reason == "" || !strings.Contains(export, reason) {
+		t.Errorf("%q is missing from %s", reason, export)
 	}
 }
 

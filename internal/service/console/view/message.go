@@ -39,8 +39,7 @@ type ScanEnd struct {
 // ExportQuery selects the records to export.
 type ExportQuery struct {
 	records.MessageQuery
-	Format ExportFormat `json:"format,omitempty" doc:"Default: ndjson."`
-	Raw    bool         `json:"raw,omitempty" doc:"Export the original bytes. Search and filter still use the decoded text."`
+	Format ExportFormat `json:"format,omitempty" doc:"Default: ndjson, as from brolga consume --json: oldest first, without transaction markers."`
 }
 
 // ExportFormat is a file format.

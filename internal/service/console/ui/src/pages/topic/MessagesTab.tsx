@@ -52,8 +52,8 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   // The list starts again whenever its key changes.
   const listKey = JSON.stringify([id, topic, view, generation]);
 
-  const exportUrl = (format: "ndjson" | "csv", raw = false) =>
-    address(api(id, `/topics/${seg(topic)}/messages/export`), { ...apiQuery(view), limit: 0, format, raw }); // a limit of 0 exports all
+  const exportUrl = (format: "ndjson" | "csv") =>
+    address(api(id, `/topics/${seg(topic)}/messages/export`), { ...apiQuery(view), limit: 0, format }); // a limit of 0 exports all
   const narrow = selected !== "" || producing;
   const listProps = { topic, view, selected, narrow, onOpen: open, onClose: close, written: sent.result, onListed: setListed };
   const list = () => {
@@ -76,14 +76,11 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
         onRefresh={() => setGeneration(generation + 1)}
         more={
           <div className="stack tight">
-            <a className="btn small" href={exportUrl("ndjson")} download>
+            <a className="btn small" href={exportUrl("ndjson")} download title="With the original bytes, for brolga produce">
               Export NDJSON
             </a>
             <a className="btn small" href={exportUrl("csv")} download>
               Export CSV
-            </a>
-            <a className="btn small" href={exportUrl("ndjson", true)} download title="NDJSON with the original bytes, without decoding">
-              Export raw bytes
             </a>
             <button type="button" className="btn small" onClick={() => setCopying(true)}>
               Copy to another topic…
