@@ -1108,10 +1108,8 @@ export interface ExportQuery {
   valueMessage?: string;
   /** The subject whose latest version defines valueMessage. */
   protoSubject?: string;
-  /** Default: ndjson. */
+  /** Default: ndjson, as from brolga consume --json: oldest first, without transaction markers. */
   format?: ExportFormat;
-  /** Export the original bytes. Search and filter still use the decoded text. */
-  raw?: boolean;
 }
 
 export type ExportFormat = "ndjson" | "csv";
