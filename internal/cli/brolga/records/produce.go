@@ -266,13 +266,15 @@ func (p *producer) prepare(record *parsedRecord) (err error) {
 // keyFrom returns the key that --key-field selects in a value.
 func (p *producer) keyFrom(value []byte) ([]byte, error) {
 	var fields map[string]json.RawMessage
-	if json.Unmarshal(value, &fields) != nil {
-		return nil, fmt.Errorf("the value is not a JSON object, so it has no field %q", p.keyField)
+	if err := json.Unmarshal(value, &fields); err != nil {
+		return nil, fmt.Errorf("%s; expected a JSON object with the field %q", explainJSON(err), p.keyField)
 	}
 
 	switch field := fields[p.keyField]; {
 	case field == nil, string(field) == "null":
 		return nil, fmt.Errorf("the field %q is missing or null", p.keyField)
+	case !records.IsUnicode(field): // decoding would replace characters, and so merge keys
+		return nil, fmt.Errorf("the field %q is invalid Unicode; save the file as UTF-8", p.keyField)
 	case p.keys.encoder != nil:
 		return field, nil // a schema takes JSON, so a string keeps its quotes
 	default:

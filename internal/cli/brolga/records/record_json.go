@@ -75,7 +75,7 @@ func explainJSON(err error) string {
 	case !ok:
 		return strings.TrimPrefix(err.Error(), "json: ")
 	case mismatch.Field == "":
-		return "the line is a JSON " + mismatch.Value
+		return "this is a JSON " + mismatch.Value
 	}
 	return fmt.Sprintf("the field %q cannot be a JSON %s", mismatch.Field, mismatch.Value)
 }
