@@ -28,6 +28,8 @@ type Env struct {
 	Stderr io.Writer
 	// Console is true if both stdin and stdout are terminals. Only then do tools print a prompt.
 	Console bool
+	// StdinIsTerminal is true if the input is typed, wherever the output goes.
+	StdinIsTerminal bool
 	// StdoutIsTerminal and StderrIsTerminal are false for a pipe or a file, whose contents a script may parse.
 	StdoutIsTerminal, StderrIsTerminal bool
 
@@ -70,6 +72,7 @@ func SystemEnv() *Env {
 		Getenv:     os.Getenv,
 		Interrupts: systemInterrupts,
 
+		StdinIsTerminal:  isTerminal(os.Stdin),
 		StdoutIsTerminal: isTerminal(os.Stdout),
 		StderrIsTerminal: isTerminal(os.Stderr),
 		IgnoreSIGPIPE:    func() { signal.Ignore(syscall.SIGPIPE) },

@@ -22,7 +22,7 @@ type textFunc func(line int, text []byte) error
 // readInput splits standard input into the texts of records.
 func (p *producer) readInput(each textFunc) error {
 	in := p.Env.Stdin
-	if !p.Env.Console {
+	if !p.Env.StdinIsTerminal {
 		// The format decides whether --raw input is text, so its start is read twice.
 		if p.input == "" && p.keepsBytes() {
 			var start bytes.Buffer

@@ -48,7 +48,7 @@ func (c cluster) register(subject, text string) {
 }
 
 func (c cluster) execute(env *process.Env, line string) int {
-	env.Console, env.StdoutIsTerminal = c.terminal, c.terminal
+	env.Console, env.StdinIsTerminal, env.StdoutIsTerminal = c.terminal, c.terminal, c.terminal
 	env.Getenv = func(name string) string { return map[string]string{"BROLGA_CONFIG_DIR": os.DevNull}[name] }
 	words := append(strings.Fields(line), "-b", c.broker.BootstrapServers())
 	if c.registry != "" {
