@@ -85,7 +85,8 @@ func inferredCases() []rowCase {
 			`{"price":4,"pric\u0065":5}`, "[NULL NULL] field Price: the object has this name twice"),
 		rowsOf("", "{größe double, GRÖßE double}", `{"größe":1}`, "[1]", `{"GRÖßE":2}`, "[2]", `{"GRÖßE":3,"größe":4}`, "[4 3]",
 			`{"GRÖßE":5}`, "[NULL 5]", `{"Größe":6}`, "[6 NULL]"),
-		rowsOf("", "{e double, E double}", `{"e":1}`, "[1]", `{"E":2,"e":null}`, "[NULL 2]"),
+		rowsOf("", "{e double}", `{"e":1}`, "[1]", `{"E":2,"e":null}`, "[2]", `{"e":null,"E":3}`, "[3]", `{"E":null,"e":4}`, "[4]",
+			`{"e":5,"e":null}`, "[NULL] field e: the object has this name twice"),
 		rowsOf("", "{n double, s string, o json}", `{"n":NaN,"s":"\\\" NaN"}`, `[NaN \" NaN]`, `{"n": Infinity ,"s":"NaN"}`, "[+Inf NaN]",
 			`{"n":-Infinity,"o":{"NaN":[NaN,-Infinity,"Infinity"]}}`, `[-Inf NULL {"NaN":["NaN","-Infinity","Infinity"]}]`),
 	}

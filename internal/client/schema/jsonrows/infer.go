@@ -92,10 +92,13 @@ func (o Object) Envelope() (schema, payload []byte) {
 	return nil, nil
 }
 
-// ambiguousNames returns the lower case of the names that the object has in several spellings.
+// ambiguousNames returns the lower case of the names that the object has in several spellings, not counting nulls.
 func (o Object) ambiguousNames() map[string]bool {
 	ambiguous, spellings := map[string]bool{}, map[string][]byte{}
 	for _, m := range o {
+		if IsNull(m.Value) {
+			continue
+		}
 		name, _ := unquote(m.Name) // Row reports an invalid name
 		lower := strings.ToLower(string(name))
 		if other := spellings[lower]; other != nil && !bytes.Equal(other, name) {
@@ -174,6 +177,10 @@ func (in *Inference) Row(object Object) (row column.Row) {
 	var unfit []error
 	in.ambiguous = nil
 	for _, m := range object {
+		if in.ambiguous != nil && IsNull(m.Value) {
+			continue // its field may have the value of another spelling, so it must not count as a repeated name
+		}
+
 		name, err := unquote(m.Name)
 		fields := in.names[string(name)]
 		if fields == nil && m.Value[0] != 'n' { // a null needs no field
