@@ -79,6 +79,9 @@ func TestOddValueCostsOnlyItself(t *testing.T) {
 			optional string note = 7;
 		}`)
 	avro := parse(t, schema.Avro, avroRecord(`{"name":"sensor","type":"string"},{"name":"note","type":"string"}`))
+	strict := parse(t, schema.Protobuf, proto3(`message M {
+		string sensor = 1; string note = 2; repeated M parts = 3; map<string, string> tags = 4;
+	}`))
 	sensor := protoField(1, "kitchen")
 	detail := func(value string) string {
 		return protoField(2, protoField(1, protoField(1, "level")+protoField(2, value)))
@@ -97,6 +100,9 @@ func TestOddValueCostsOnlyItself(t *testing.T) {
 		"Any without a type":  {reading, sensor + protoField(6, protoField(2, "x")), `"extra":`},
 		"truncated Any":       {reading, sensor + protoField(6, protoField(1, "x/Reading")+protoField(2, "\x0a\x05")), `"extra":`},
 		"Latin-1 in Protobuf": {reading, sensor + protoField(7, "K\xf6ln"), `"note":`},
+		"Latin-1 in proto3":   {strict, protoField(2, "K\xf6ln") + sensor, `"note":`},
+		"nested Latin-1":      {strict, protoField(3, protoField(2, "\xf6")) + sensor, `"parts":[{"sensor":"","note":`},
+		"Latin-1 map key":     {strict, sensor + protoField(4, protoField(1, "\xf6")), `"tags":{`},
 		"Latin-1 in Avro":     {avro, "\x0ekitchen\x08K\xf6ln", `"note":`},
 		"Latin-1 in JSON":     {parse(t, schema.JSON, jsonReading), "{\"sensor\":\"kitchen\",\"note\":\"K\xf6ln\"}", `"note":`},
 	} {
@@ -126,6 +132,35 @@ const jsonReading = `{"type":"object","properties":{"sensor":{"type":"string"},"
 func TestEscapedMarkerIsOrdinaryText(t *testing.T) {
 	t.Parallel()
 	wantText(t, "the payload", string(encode(t, parse(t, schema.Avro, `"string"`), `"\u0040undecodable: "`)), "\x1c@undecodable: ")
+}
+
+func TestQuotedMarkerIsOrdinaryText(t *testing.T) {
+	t.Parallel()
+	s := parse(t, schema.JSON, jsonReading)
+	const quoted = `{"note":"saw \"@undecodable: x\" in it"`
+	wantText(t, "the payload", string(encode(t, s, quoted+`}`)), quoted+`}`)
+	_, err := s.Encode([]byte(quoted+`,"sensor":"@undecodable: x"}`), nil)
+	wantError(t, err, "marker")
+}
+
+func TestMissingRequiredFieldDoesNotCostTheRecord(t *testing.T) {
+	t.Parallel()
+	s := parse(t, schema.Protobuf, `syntax = "proto2"; import "google/protobuf/any.proto";
+		message M { required int32 id = 1; optional google.protobuf.Any a = 2; }`)
+	payload := []byte(protoField(2, protoField(1, "x/M")))
+	text, err := s.DecodePlain(payload, nil)
+	wantError(t, err, "")
+	wantText(t, "the text", string(text), `{"a":{"@type":"x/M"}}`)
+	_, err = s.EncodePlain(text, nil)
+	wantError(t, err, "M.id")
+}
+
+func TestOddFieldsRevealAWrongNamedType(t *testing.T) {
+	t.Parallel()
+	_, err := parse(t, schema.Protobuf, proto3(`message M { string s = 1; }`)).DecodeChecked([]byte(protoField(1, "\xff")), nil)
+	wantError(t, err, "UTF-8")
+	_, err = parse(t, schema.Protobuf, `syntax = "proto2"; message M { required int32 id = 1; }`).DecodeChecked(nil, nil)
+	wantError(t, err, "M.id")
 }
 
 func TestProtobufNamesAreThoseThatParsersAccept(t *testing.T) {

@@ -208,11 +208,11 @@ func protobufRowCases() []rowCase {
 		rowsOf(message(`int32 i=1; optional uint32 u=2; uint64 w=3; oneof o {string s=4; bool b=5;} E e=6; enum E {Z=0;}`),
 			"{i int, u long, w decimal(20,0), e string, s string, b boolean}", "{}", "[0 NULL 0 Z NULL NULL]",
 			`{"i":-1,"u":4294967295,"w":"18446744073709551615","b":false,"e":7}`, "[-1 4294967295 18446744073709551615 7 NULL 0]",
-			"=\x78\x01\x78\x01", "[0 NULL 0 Z NULL NULL] partial", "=\x0a\x00", "[0 NULL 0 Z NULL NULL] partial", "=\x22\x01\xff", "M.s",
+			"=\x78\x01\x78\x01", "[0 NULL 0 Z NULL NULL] partial", "=\x0a\x00", "[0 NULL 0 Z NULL NULL] partial", "=\x22\x01\xff", "field s: the string",
 			"=\x08\x80\x80\x80\x80\x10", "field i: the value is out of range"),
 		rowsOf(`syntax = "proto2"; message M {optional int32 a=1 [default=5]; optional string s=2; optional group G=3 {required bytes x=1;}
 			extensions 9;} extend M {optional int32 more=9;}`, "{a int, s string, g {x binary}}", "{}", "[5 NULL NULL]",
-			"=\x48\x01", "[5 NULL NULL] partial", "=\x12\x01\xff", "field s: the string", "=\x1b\x1c", "M.G.x"),
+			"=\x48\x01", "[5 NULL NULL] partial", "=\x12\x01\xff", "field s: the string", "=\x1b\x1c", "[5 NULL [NULL]]"),
 		rowsOf(message(`repeated M children=1; map<int32, float> m=2;`), "{children list<json>, m map<int, float>}",
 			`{"children":[{"m":{"1":"NaN"}}],"m":{"2":1,"1":2}}`, `[[{"children":[],"m":{"1":"NaN"}}] [1 2 2 1]]`,
 			"=\x0a\x02\x78\x01", `[[{"children":[],"m":{}}] []] partial`),

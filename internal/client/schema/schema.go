@@ -255,10 +255,16 @@ func checkSize(record []byte) error {
 	return nil
 }
 
+// HasMarker reports whether a string in json starts with jsontree.Marker. One that only quotes the marker has a backslash before it.
+func HasMarker(json []byte) bool {
+	return bytes.Count(json, []byte(`"`+jsontree.Marker)) > bytes.Count(json, []byte(`\"`+jsontree.Marker))
+}
+
 // checkInput checks JSON that is to become a payload.
 func checkInput(json []byte) error {
-	if _, rest, found := bytes.Cut(json, []byte(`"`+jsontree.Marker)); found {
-		return fmt.Errorf("a value that could not be decoded has been replaced with a marker: \"%s%.80s", jsontree.Marker, rest)
+	if HasMarker(json) {
+		return fmt.Errorf("a value that could not be decoded has been replaced with the marker %q; correct it, or copy the "+
+			"original bytes with brolga consume --json | brolga produce, to a cluster that has their schema", jsontree.Marker)
 	}
 	return checkSize(json)
 }

@@ -41,7 +41,7 @@ func (s *Schema) DecodeChecked(payload []byte, index []int, plain, check bool) (
 
 	text, err := d.marshal(message, plain)
 	if err != nil && !errors.Is(err, limit.ErrExceeded) {
-		d.markOddValues(protoreflect.ValueOfMessage(message), nil)
+		d.markOddValues(protoreflect.ValueOfMessage(message))
 		text, err = d.marshal(message, plain)
 	}
 	if err == nil && plain && s.misnamed {
@@ -62,7 +62,8 @@ func (s *Schema) DecodeChecked(payload []byte, index []int, plain, check bool) (
 
 // marshal converts a prepared message to JSON.
 func (d *decoder) marshal(message proto.Message, plain bool) ([]byte, error) {
-	text, err := protojson.MarshalOptions{EmitDefaultValues: true, UseProtoNames: plain, Resolver: anyResolver{d.types}}.Marshal(message)
+	options := protojson.MarshalOptions{EmitDefaultValues: true, AllowPartial: true, UseProtoNames: plain, Resolver: anyResolver{d.types}}
+	text, err := options.Marshal(message)
 	if err != nil {
 		return nil, cleanError(err)
 	}
@@ -104,6 +105,9 @@ func (d *decoder) parse(descriptor protoreflect.MessageDescriptor, data []byte) 
 		return nil, err
 	}
 
+	if d.needsMarkers {
+		data = d.markInvalidStrings(descriptor, data)
+	}
 	if d.row != nil {
 		if err := d.row.Reserve(d.memory); err != nil {
 			return nil, err
@@ -111,7 +115,7 @@ func (d *decoder) parse(descriptor protoreflect.MessageDescriptor, data []byte) 
 	}
 
 	message := dynamicpb.NewMessage(descriptor)
-	return message, proto.UnmarshalOptions{Resolver: d.types}.Unmarshal(data, message)
+	return message, proto.UnmarshalOptions{Resolver: d.types, AllowPartial: !d.check}.Unmarshal(data, message)
 }
 
 // unmarshal builds a message and prepares it for marshal.
@@ -207,7 +211,7 @@ func (d *decoder) prepareAny(message protoreflect.Message) error {
 	// Preparing modifies any nested Any of an unknown type, so the value is encoded again.
 	inner, err := d.unmarshal(typ.Descriptor(), data)
 	if err == nil {
-		data, err = proto.Marshal(inner)
+		data, err = proto.MarshalOptions{AllowPartial: true}.Marshal(inner)
 	} else if !errors.Is(err, limit.ErrExceeded) {
 		// Only this Any is at fault. A truncated tag makes protojson fail on it, even if it would have accepted the value.
 		data, err = []byte{0x80}, nil

@@ -3,6 +3,7 @@ package protobuf
 import (
 	"unicode/utf8"
 
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/dynamicpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
@@ -10,26 +11,47 @@ import (
 	"github.com/brolga-io/brolga/internal/client/schema/jsontree"
 )
 
-// markOddValues puts a marker in place of everything in v that has no form in Protobuf's JSON mapping, such as NaN in a Struct or a
-// Timestamp beyond the year 9999. set replaces v if it is a string. Afterwards, a message is only good for marshal.
-func (d *decoder) markOddValues(v protoreflect.Value, set func(protoreflect.Value)) {
-	switch value := v.Interface().(type) {
-	case string:
-		if !utf8.ValidString(value) {
-			set(protoreflect.ValueOfString(jsontree.MarkInvalidUTF8(value)))
+// markInvalidStrings returns data, which has been scanned, with a marker in place of each string that is not valid UTF-8. That cannot
+// wait for Unmarshal, which rejects a whole proto3 message for one such string. Groups are left as they are.
+func (d *decoder) markInvalidStrings(message protoreflect.MessageDescriptor, data []byte) (marked []byte) {
+	for len(data) > 0 {
+		number, typ, n := protowire.ConsumeTag(data)
+		marked, data = append(marked, data[:n]...), data[n:]
+		n = protowire.ConsumeFieldValue(number, typ, data)
+
+		if field := d.field(message, number); field == nil || typ != protowire.BytesType {
+			marked = append(marked, data[:n]...)
+		} else {
+			value, _ := protowire.ConsumeBytes(data)
+			if field.Kind() == protoreflect.MessageKind {
+				value = d.markInvalidStrings(field.Message(), value)
+			} else if field.Kind() == protoreflect.StringKind && !utf8.Valid(value) {
+				value = []byte(jsontree.MarkInvalidUTF8(string(value)))
+				d.memory += len(value)
+			}
+			marked = protowire.AppendBytes(marked, value)
 		}
+		data = data[n:]
+	}
+	return marked
+}
+
+// markOddValues puts a marker in place of everything in v that has no form in Protobuf's JSON mapping, such as NaN in a Struct or a
+// Timestamp beyond the year 9999. Afterwards, a message is only good for marshal.
+func (d *decoder) markOddValues(v protoreflect.Value) {
+	switch value := v.Interface().(type) {
 	case protoreflect.List:
 		for i := range value.Len() {
-			d.markOddValues(value.Get(i), func(v protoreflect.Value) { value.Set(i, v) })
+			d.markOddValues(value.Get(i))
 		}
 	case protoreflect.Map:
-		for key, item := range value.Range {
-			d.markOddValues(item, func(v protoreflect.Value) { value.Set(key, v) })
+		for _, item := range value.Range {
+			d.markOddValues(item)
 		}
 	case *dynamicpb.Message:
 		innermost := true
 		for field, item := range value.Range {
-			d.markOddValues(item, func(v protoreflect.Value) { value.Set(field, v) })
+			d.markOddValues(item)
 			innermost = innermost && field.Message() == nil
 		}
 		if !innermost {

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/brolga-io/brolga/internal/client/schema/column"
+	"github.com/brolga-io/brolga/internal/client/schema/jsontree"
 	"github.com/brolga-io/brolga/internal/client/schema/limit"
 	"github.com/brolga-io/brolga/internal/client/schema/rows"
 )
@@ -257,7 +258,12 @@ func scalarColumn(field protoreflect.FieldDescriptor) rowColumn {
 	case protoreflect.DoubleKind:
 		return rows.Primitive(column.Double, floating)
 	case protoreflect.StringKind:
-		return rows.Primitive(column.String, func(v protoreflect.Value) (column.Value, error) { return rows.Text([]byte(v.String())) })
+		return rows.Primitive(column.String, func(v protoreflect.Value) (column.Value, error) {
+			if strings.HasPrefix(v.String(), jsontree.InvalidUTF8) {
+				return column.Value{}, rows.ErrUTF8
+			}
+			return rows.Text([]byte(v.String()))
+		})
 	case protoreflect.EnumKind:
 		return rows.Primitive(column.String, func(v protoreflect.Value) (column.Value, error) {
 			if value := field.Enum().Values().ByNumber(v.Enum()); value != nil {

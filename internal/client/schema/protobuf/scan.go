@@ -39,6 +39,8 @@ type scanner struct {
 	row     *rows.Builder // if set, fields without a column are noted in it, and integers must fit their types
 	check   bool          // declared fields must have their wire types, and integers must fit
 	unknown []string      // with check, the first maxUnknownFields undeclared fields
+
+	needsMarkers bool // a string is not valid UTF-8
 }
 
 // maxUnknownFields is the number of undeclared fields that DecodeChecked lists.
@@ -207,6 +209,10 @@ func (s *scanner) value(read, written protoreflect.FieldDescriptor, number proto
 	}
 	if written != nil {
 		writer = written.Message()
+		// With check, Unmarshal is left to reject an invalid proto3 string, which suggests another type.
+		if written.Kind() == protoreflect.StringKind && !utf8.Valid(data) {
+			s.needsMarkers = !s.check || written.Syntax() == protoreflect.Proto2
+		}
 	}
 	if reader != nil || writer != nil {
 		return size, s.message(reader, writer, data)
