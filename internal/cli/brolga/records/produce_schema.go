@@ -31,6 +31,7 @@ type serializer struct {
 	resolved string
 	// lookupErr says why the topic's schema could not be fetched. It is an error only for data that is not null.
 	lookupErr error
+	ruleErr   error        // set if the schema has a rule that brolga cannot run
 	notify    func(string) // nil once it has been called
 }
 
@@ -97,6 +98,9 @@ func (p *producer) findSchemas(topic string) (err error) {
 		} else if !p.raw {
 			s.lookupErr = p.useTopicSchema(ctx, s, registry)
 		}
+		if s.encoder != nil {
+			s.ruleErr = s.encoder.WriteErr()
+		}
 	}
 	return nil
 }
@@ -124,6 +128,7 @@ func (p *producer) refuseStoredSubjects(topic string, cause error) (found bool) 
 	for _, s := range []*serializer{&p.keys, &p.values} {
 		if stored.Has(s.isKey()) {
 			s.lookupErr, found = fmt.Errorf("topic %s has a schema in the subject %s, but %w", topic, s.subject, cause), true
+			s.ruleErr = stored.RuleErr(s.isKey())
 		}
 	}
 	return found
@@ -162,15 +167,16 @@ func (p *producer) serialize(r *parsedRecord) error {
 // bypassable is an error that --raw avoids.
 type bypassable struct{ error }
 
+// Unwrap lets wording.EscapeError keep the line breaks of the error.
+func (b bypassable) Unwrap() error { return b.error }
+
 // advise suggests --raw for a bypassable error, unless that would also bypass a rule, which may encrypt the other part of the record.
 func (p *producer) advise(err error) error {
-	if _, ok := errors.AsType[bypassable](err); !ok || p.keys.hasRule() || p.values.hasRule() {
+	if _, ok := errors.AsType[bypassable](err); !ok || cmp.Or(p.keys.ruleErr, p.values.ruleErr) != nil {
 		return err
 	}
 	return fmt.Errorf("%w\nTo write the bytes as they are, add --raw.", err)
 }
-
-func (s *serializer) hasRule() bool { return s.encoder != nil && s.encoder.WriteErr() != nil }
 
 // serialize converts *data, which is the key or the value of record.
 func (s *serializer) serialize(record *kgo.Record, data *[]byte, from origin) (err error) {
@@ -179,6 +185,8 @@ func (s *serializer) serialize(record *kgo.Record, data *[]byte, from origin) (e
 	switch {
 	case text == nil && s.selected == nil:
 		return nil
+	case s.ruleErr != nil && (s.named != nil || s.lookupErr != nil):
+		return s.ruleErr
 	case s.named != nil && wasNamed && original.Schema.Message == s.named.Message() && original.IsText(text):
 		*data, err = bytesFor(original, s.part, text) // keeps any unknown fields
 		return err
@@ -193,16 +201,17 @@ func (s *serializer) serialize(record *kgo.Record, data *[]byte, from origin) (e
 
 	*data, err = bytesFor(original, s.part, text)
 	if s.encoder == nil {
-		return cmp.Or(err, s.checkKeptID(record, from))
+		return cmp.Or(err, s.checkKeptID(record, data, from))
 	}
-	if err == nil && s.hasTopicSchema(record, from) {
+	if err == nil && s.hasTopicSchema(record, data, from) {
 		return nil
 	}
 
 	if *data, err = textFor(original, s.encoder, s.part, text); err != nil {
 		return err
 	}
-	if err = withoutCode(s.encoder.Encode(record, s.isKey())); err != nil && s.selected == nil && !s.hasRule() {
+	err = withoutCode(s.encoder.Encode(record, s.isKey()))
+	if err != nil && s.selected == nil && s.ruleErr == nil && !schema.HasMarker(*data) {
 		return bypassable{fmt.Errorf("%w\nThe topic has the subject %s, so each %s must be JSON that matches its latest version.",
 			err, s.subject, s.part)}
 	}
@@ -215,7 +224,8 @@ func (s *serializer) serialize(record *kgo.Record, data *[]byte, from origin) (e
 }
 
 // checkKeptID verifies the schema ID of a key or a value that is copied to a topic without a subject for it.
-func (s *serializer) checkKeptID(r *kgo.Record, from origin) error {
+func (s *serializer) checkKeptID(r *kgo.Record, data *[]byte, from origin) error {
+	var decoded codec.Decoded
 	switch {
 	case s.decoder == nil:
 		return nil
@@ -225,21 +235,32 @@ func (s *serializer) checkKeptID(r *kgo.Record, from origin) error {
 			return nil
 		}
 	case from.original.HasSchema() && from.original.Schema.HasID():
-		if decoded, _ := s.decoder.Decode(r, s.isKey(), false); from.original.Matches(decoded) {
+		if decoded = s.decodeCopy(r, data, from.original); from.original.Matches(decoded) {
 			return nil
 		}
 	default:
 		return nil
 	}
-	return bypassable{fmt.Errorf("the schema ID of the %[1]s is not known to stand for the same schema here; check that both commands "+
-		"use their cluster's --registry, and register the schema as %[2]s or select one with --%[1]s-schema", s.part, s.subject)}
+	return bypassable{fmt.Errorf("the schema ID of the %[1]s is not known to stand for the same schema here. %[3]s Check that both "+
+		"commands use their cluster's --registry, and register the schema as %[2]s or select one with --%[1]s-schema.",
+		s.part, s.subject, cmp.Or(decoded.Problem, "The registry may have given it to another."))}
 }
 
 // hasTopicSchema reports whether r is already serialized with a version of the topic's subject, and can be copied exactly.
-func (s *serializer) hasTopicSchema(r *kgo.Record, from origin) bool {
+func (s *serializer) hasTopicSchema(r *kgo.Record, data *[]byte, from origin) bool {
 	if s.resolved == "" || from.problem != "" {
 		return false
 	}
-	decoded, _ := s.decoder.Decode(r, s.isKey(), false)
+	decoded := s.decodeCopy(r, data, from.original)
 	return decoded.Problem == "" && decoded.Schema.Subject == s.resolved && (from.original == nil || from.original.Matches(decoded))
+}
+
+// decodeCopy decodes *data, which is the key or the value of r. If this registry has the original's schema under another ID, it
+// puts that ID in *data.
+func (s *serializer) decodeCopy(r *kgo.Record, data *[]byte, original *records.Original) codec.Decoded {
+	decoded, _ := s.decoder.Decode(r, s.isKey(), false)
+	if original.HasSchema() && !original.Matches(decoded) && s.decoder.Renumber(data, s.isKey(), original.Schema) {
+		decoded, _ = s.decoder.Decode(r, s.isKey(), false)
+	}
+	return decoded
 }

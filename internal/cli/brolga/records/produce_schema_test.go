@@ -112,20 +112,21 @@ func TestCopyKeepsAnIDOnlyIfItNamesTheSameSchema(t *testing.T) {
 
 	same := start(t, "t")
 	same.register("elsewhere", priceFirst)
-	swapped := start(t, "t", "own", "raw")
+	swapped := start(t, "t", "raw")
 	swapped.register("elsewhere", quantityFirst)
-	swapped.register("own-value", priceFirst)
+	evolved := start(t, "own")
+	evolved.register("own-value", quantityFirst)
 	empty := start(t, "t")
 	none := cluster{T: t, broker: embedded.New(t, embedded.WithTopic("t", 1))}
 	for _, export := range exports {
 		same.run("produce t", export, 0, "")
-		swapped.run("produce own", export, 0, "Serializing values")
-		for _, c := range []cluster{swapped, empty, none} {
-			c.run("produce t", export, 1, foreignID)
-		}
+		evolved.run("produce own", export, 0, "Serializing values")
+		swapped.run("produce t", export, 1, foreignID)
+		empty.run("produce t", export, 1, "Schema 1 is not in the schema registry.*--raw")
+		none.run("produce t", export, 1, "no schema registry.*--raw")
 	}
 	same.prints("consume t", strings.Repeat(order+"\n", len(exports)))
-	swapped.prints("consume own", strings.Repeat(order+"\n", len(exports)))
+	evolved.prints("consume own", strings.Repeat(`{"quantity":2,"price":90000}`+"\n", len(exports)))
 
 	swapped.registry = "" // the broker says that the topic has no subject, and where its registry is
 	swapped.run("produce t", prefixed, 1, foreignID)
@@ -137,6 +138,52 @@ func TestCopyKeepsAnIDOnlyIfItNamesTheSameSchema(t *testing.T) {
 	renamed := start(t, "t")
 	renamed.register("elsewhere", strings.Replace(priceFirst, "Order", "Refund", 1))
 	renamed.run("produce t", prefixed, 1, foreignID)
+}
+
+func TestCopyGetsTheIDThatItsSchemaHasAtTheDestination(t *testing.T) {
+	t.Parallel()
+	source := start(t, "secret", "old")
+	source.registerWithRules("secret-value", `"string"`, encrypt)
+	source.register("old-value", priceFirst)
+	source.run("produce secret --raw", "\x00\x00\x00\x00\x01\x0ccipher", 0, "")
+	source.run("produce old", order, 0, "")
+
+	other := start(t, "secret", "plain", "old")
+	other.register("old-value", priceFirst)
+	other.register("old-value", `{"type":"record","name":"Order","fields":[{"name":"price","type":"int"}]}`)
+	other.registerWithRules("secret-value", `"string"`, encrypt)
+
+	export := source.run("consume secret --json", "", 0, silent)
+	for _, topic := range []string{"secret", "plain"} {
+		other.run("produce "+topic, export, 0, "")
+		other.prints("consume --raw "+topic, "\x00\x00\x00\x00\x03\x0ccipher\n")
+	}
+	other.refusesWithoutBypass("produce secret", strings.Replace(export, "cipher", "secret", 1), "ENCRYPT")
+
+	other.run("produce old", source.run("consume old --json", "", 0, silent), 0, "")
+	other.prints("consume old", order+"\n")
+}
+
+func TestProduceAdvisesOnLinesOfTheirOwn(t *testing.T) {
+	t.Parallel()
+	c := start(t, "t", "pay")
+	c.register("t-value", `"string"`)
+	c.run("produce t", "1", 1, `\.\nThe topic has the subject t-value.*\.\nTo write the bytes as they are, add --raw\.\n$`)
+	c.refusesWithoutBypass("produce t", `"@undecodable: x"`, "consume --json")
+
+	c.register("pay-key", `"string"`)
+	c.registerWithRules("pay-value", paymentV1, encrypt)
+	c.run("produce pay --key 1", "1", 1, `\.\nThe topic has the subject pay-key`)
+}
+
+func TestNamedTypeDoesNotBypassARule(t *testing.T) {
+	t.Parallel()
+	c := start(t, "pay")
+	c.registerWithRules("pay-value", paymentV1, encrypt)
+	c.request(http.MethodPost, "/subjects/types/versions",
+		`{"schemaType":"PROTOBUF","schema":"syntax = \"proto3\"; message P { int32 amount = 1; }"}`)
+	c.refusesWithoutBypass("produce pay --proto-subject types --value-message P", `{"amount":1}`, "ENCRYPT")
+	c.prints("consume pay", "")
 }
 
 func TestUndecodedDataAcquiresNoMeaningInACopy(t *testing.T) {
@@ -168,6 +215,11 @@ func TestProduceSeesTheSubjectsOfAStandaloneRegistry(t *testing.T) {
 
 	c.run("produce _schemas --force --input json", fmt.Sprintf(version, true), 0, "")
 	c.run("produce pay", "1", 0, "")
+
+	encrypted := strings.Replace(fmt.Sprintf(version, false), `"deleted"`, `"ruleSet":`+encrypt+`,"deleted"`, 1)
+	c.run("produce _schemas --force --input json", encrypted, 0, "")
+	c.refusesWithoutBypass("produce pay", "1", "ENCRYPT")
+	c.run("produce _schemas --force --input json", fmt.Sprintf(version, true), 0, "")
 
 	const alias = `{"key":{"keytype":"CONFIG","subject":"pay-key","magic":0},"value":{"alias":"ids"}}`
 	c.run("produce _schemas --force --input json", alias, 0, "")

@@ -205,7 +205,7 @@ func (c *Client) Resolve(ctx context.Context, d Definition, allowAliases bool) (
 
 	var visit func(parent Definition) error
 	visit = func(parent Definition) error {
-		source.Registration.WriteErr = cmp.Or(source.Registration.WriteErr, parent.checkRules())
+		source.Registration.WriteErr = cmp.Or(source.Registration.WriteErr, parent.CheckRules())
 		for _, ref := range parent.References {
 			if seen[ref.Name] {
 				continue

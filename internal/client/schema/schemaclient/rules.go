@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// checkRules returns an error if d has an enabled rule that transforms records when they are written. Serializing without it could store
+// CheckRules returns an error if d has an enabled rule that transforms records when they are written. Serializing without it could store
 // in clear text what the rule encrypts. The registry has already merged its default and override rules into d.
-func (d Definition) checkRules() error {
+func (d Definition) CheckRules() error {
 	var set struct {
 		EnableAt                   string
 		DomainRules, EncodingRules []struct {

@@ -18,7 +18,7 @@ func TestOnlyEnabledTransformsOfWritesPreventWriting(t *testing.T) {
 		`{"domainRules":[{"kind":"CONDITION","mode":"WRITE"}]}`:                       false,
 		`{"migrationRules":[{"kind":"TRANSFORM","mode":"UPGRADE","type":"JSONATA"}]}`: false,
 	} {
-		if err := (Definition{RuleSet: []byte(ruleSet)}).checkRules(); (err != nil) != refused {
+		if err := (Definition{RuleSet: []byte(ruleSet)}).CheckRules(); (err != nil) != refused {
 			t.Errorf("%s: got %v, want refused = %t", ruleSet, err, refused)
 		}
 	}
