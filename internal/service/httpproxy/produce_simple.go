@@ -91,9 +91,8 @@ func (c *call) applyTopicSchema(data []byte, part string, result object) ([]byte
 
 	ref := schemaRef{topic: c.request.PathValue("topic"), key: part == "key"}
 	if c.session.registry == nil {
-		if checkTopicName(ref.topic) == nil && c.session.hasStoredSubject(ref.topic, ref.key) {
-			return nil, fail(codeSerialization, "The topic has a schema for its %ss. %v To write the record as it is, add raw=true.",
-				part, errNoRegistry)
+		if checkTopicName(ref.topic) == nil {
+			return data, c.session.checkStoredSubject(ref.topic, part)
 		}
 		return data, nil
 	}

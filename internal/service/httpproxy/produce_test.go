@@ -438,6 +438,7 @@ func TestNoAPISerializesWithASchemaThatEncrypts(t *testing.T) {
 	for _, r := range []response{
 		f.expect(42207, "POST /topics/t/records", `"secret"`),
 		f.expect(42207, "POST /topics/t/records", `not JSON`),
+		f.another(httpproxy.Timing{}, f.withoutRegistry).expect(42207, "POST /topics/t/records", `"secret"`),
 		f.expect(42207, "POST /topics/t", `{"value_schema_id":1,"records":[{"value":"secret"}]}`, v2Avro),
 		f.expect(42207, "POST /topics/t", `{"value_schema":"\"string\"","records":[{"value":"secret"}]}`, v2Avro),
 		f.call("POST "+f.v3Path("t"), `{"value":{"data":"secret"}}`, v3),
@@ -449,17 +450,19 @@ func TestNoAPISerializesWithASchemaThatEncrypts(t *testing.T) {
 	f.expect(200, "POST /topics/t/records?key=k&tombstone", "")
 }
 
+// withoutRegistry gives anonymous callers only a Kafka client.
+func (f *fixture) withoutRegistry(o *httpproxy.Options) {
+	o.Anonymous = func(context.Context, netip.Addr) (httpproxy.Caller, error) {
+		return httpproxy.Caller{Client: f.caller().Client}, nil
+	}
+}
+
 func TestAProxyWithoutARegistryDoesNotBypassTheTopicsSchema(t *testing.T) {
 	f := start(t, embedded.WithTopic("plain", 1))
-	withoutRegistry := func(o *httpproxy.Options) {
-		o.Anonymous = func(context.Context, netip.Addr) (httpproxy.Caller, error) {
-			return httpproxy.Caller{Client: f.caller().Client}, nil
-		}
-	}
-	f.another(httpproxy.Timing{}, withoutRegistry).expect(200, "POST /topics/t/records", "before")
+	f.another(httpproxy.Timing{}, f.withoutRegistry).expect(200, "POST /topics/t/records", "before")
 	f.expect(200, "POST /topics/t", `{"value_schema":"\"int\"","records":[{"value":1}]}`, v2Avro)
 
-	blind := f.another(httpproxy.Timing{}, withoutRegistry)
+	blind := f.another(httpproxy.Timing{}, f.withoutRegistry)
 	refusal := blind.expect(42207, "POST /topics/t/records", "2").text
 	contains(t, refusal, "schema.registry.url")
 	contains(t, refusal, "raw=true")
@@ -468,5 +471,5 @@ func TestAProxyWithoutARegistryDoesNotBypassTheTopicsSchema(t *testing.T) {
 	blind.expect(200, "POST /topics/plain/records", "4")
 
 	f.inject(embedded.Fault{API: "Fetch", Error: "TOPIC_AUTHORIZATION_FAILED"})
-	f.another(httpproxy.Timing{}, withoutRegistry).expect(200, "POST /topics/t/records", "5")
+	f.another(httpproxy.Timing{}, f.withoutRegistry).expect(200, "POST /topics/t/records", "5")
 }
