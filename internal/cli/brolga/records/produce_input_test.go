@@ -37,7 +37,7 @@ func (c cluster) loads(flags, input, want string) string {
 	c.Helper()
 	before := strings.Count(c.run("consume t --raw --format %o;", "", 0, ""), ";")
 	summary := c.run("produce t "+flags, input, 0, "")
-	if got := c.run(fmt.Sprint("consume t --raw --format %k=%v; --offset ", before), "", 0, ""); got != want {
+	if got := c.run("consume t --raw --format %k=%v; --offset "+fmt.Sprint(before), "", 0, ""); got != want {
 		c.Errorf("produce %s < %q: got %q, want %q", flags, input, got, want)
 	}
 	return summary
