@@ -75,7 +75,8 @@ func SystemEnv() *Env {
 		StdinIsTerminal:  isTerminal(os.Stdin),
 		StdoutIsTerminal: isTerminal(os.Stdout),
 		StderrIsTerminal: isTerminal(os.Stderr),
-		IgnoreSIGPIPE:    func() { signal.Ignore(syscall.SIGPIPE) },
+		// Child processes would inherit the effect of signal.Ignore.
+		IgnoreSIGPIPE: func() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) },
 	}
 }
 

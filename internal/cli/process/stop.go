@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// Unless it runs a server, a tool exits within two seconds of SIGINT or SIGTERM, whatever the state of the cluster. It has gracePeriod
-// to finish its work. Its requests are then canceled, and after a further closePeriod, Run returns without waiting for it.
+// Unless it runs a server or has called WaitForSecondSignal, a tool exits within two seconds of SIGINT or SIGTERM, whatever the state of
+// the cluster. It has gracePeriod to finish its work. Its requests are then canceled, and after a further closePeriod, Run returns without
+// waiting for it.
 const (
 	gracePeriod = time.Second
 	closePeriod = 500 * time.Millisecond
@@ -24,6 +25,7 @@ type stopping struct {
 	// requests must be abandoned.
 	requested, canceled context.Context
 	mode                atomic.Int32 // one of the shutdown modes
+	patient             atomic.Bool  // see WaitForSecondSignal
 }
 
 // Shutdown modes. On a signal, a tool exits immediately, finishes its work within the grace period, or handles the
@@ -59,6 +61,13 @@ func (e *Env) UntilGraceExpires() context.Context {
 		return context.Background()
 	}
 	return e.stopping.canceled
+}
+
+// WaitForSecondSignal makes the grace period last until a second signal, for a tool whose work takes long to finish.
+func (e *Env) WaitForSecondSignal() {
+	if e.stopping != nil {
+		e.stopping.patient.Store(true)
+	}
 }
 
 // RunsServer disables output buffering and leaves signal handling to the server that the tool is about to run.
@@ -115,6 +124,18 @@ func runStoppable(env *Env, run func(*Env) int) (code int, ended bool) {
 
 	requestStop(&SignalError{received})
 	signaledAt := time.Now()
+	for state.patient.Load() && canceled.Err() == nil {
+		select {
+		case code = <-done:
+			return code, true
+		case <-signals:
+			if time.Since(signaledAt) > duplicateSignalWindow {
+				cancelRequests(&SignalError{received})
+				signaledAt = time.Now()
+			}
+		}
+	}
+
 	graceExpired := time.After(gracePeriod)
 	closeExpired := time.After(gracePeriod + closePeriod)
 	for {
