@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -86,7 +87,8 @@ type Call struct {
 	profile        string         // the name of the profile in use, or ""
 	fields         map[string]any // see Set
 	registryProps  map[string]string
-	unresolved     error // why Target is not set, during completion
+	registryFinder *kgo.Client // kept, because Registry is called again and again during an outage
+	unresolved     error       // why Target is not set, during completion
 	failureCode    int
 	verifyRegistry bool // the registry and the brokers were selected separately, so they may not belong together
 	reached        nodeinfo.Reached

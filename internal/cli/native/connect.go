@@ -126,7 +126,11 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 		address := strings.TrimPrefix(connection.DefaultRegistry, "http://")
 		return c.Defaulted && nodeinfo.Reach(context.Background(), address).Connected
 	}
-	kafka, err := c.Kafka()
+	var err error
+	if c.registryFinder == nil {
+		c.registryFinder, err = c.Kafka()
+	}
+	kafka := c.registryFinder
 	if err != nil {
 		if hasDefault() { // there is no cluster that it could be confused with
 			c.registryProps[registryKey] = connection.DefaultRegistry

@@ -250,9 +250,13 @@ func (s *consumer) decodingError() error {
 // failedToDecode reports whether a key or a value should have been decoded, but was not. Without a registry, data that appears to have a
 // schema may well be in some other format, so it is enough that a JSON record says so.
 func (s *consumer) failedToDecode(d records.Decoded) bool {
-	absent := errors.Is(d.NoRegistry, native.ErrNoRegistry) && !errors.Is(d.NoRegistry, native.ErrRegistryUnusable)
-	tolerated := absent && s.JSON && s.group == ""
+	tolerated := isAbsent(d.NoRegistry) && s.JSON && s.group == ""
 	return d.Problem != "" && !tolerated
+}
+
+// isAbsent reports whether an error means that there is no schema registry, rather than one that cannot be used.
+func isAbsent(err error) bool {
+	return errors.Is(err, native.ErrNoRegistry) && !errors.Is(err, native.ErrRegistryUnusable)
 }
 
 // print writes a record to standard output, and reports whether --count allows more.

@@ -1,2 +1,2 @@
-// Package records implements `brolga produce`, `brolga consume` and `brolga redrive`.
+// Package records implements `brolga produce`, `brolga consume`, `brolga work` and `brolga redrive`.
 package records

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
@@ -69,6 +70,14 @@ func (a Admin) DeadLetterWarning(ctx context.Context, topic string, newBroker, n
 func (a Admin) DeadLetterTopicConfigs(ctx context.Context) map[string]string {
 	retentionMs, _ := strconv.ParseInt(a.defaultRetention(ctx), 10, 64)
 	return config.DeadLetterTopicConfigs(retentionMs)
+}
+
+// DropsFailedRecords reports whether a share group with these configs is known to have no dead-letter topic.
+func (a Admin) DropsFailedRecords(ctx context.Context, configs map[string]string) bool {
+	features, err := clusterinfo.ReadFeatures(ctx, a)
+	isKafka := err == nil && !features.AdminAPI
+	needsName := isKafka || configs[config.FailedRecordsKey] == "drop"
+	return (needsName && configs[config.DeadLetterTopicKey] == "") || a.lacksDeadLetters(ctx)
 }
 
 // lacksDeadLetters reports whether the feature share.version is known to be too low for dead letters.

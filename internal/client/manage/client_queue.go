@@ -1,0 +1,84 @@
+package manage
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
+)
+
+const offsetResetKey = "share.auto.offset.reset"
+
+// PrepareQueue makes sure that a share group skips none of a topic's records unless the user has chosen that. reset is earliest, latest
+// or "", and becomes the group's share.auto.offset.reset if that is unset. A group with a position needs no permission for its configs.
+func (c *Client) PrepareQueue(group, topic, reset string) (warnings []string, _ error) {
+	placed, wouldSkip, err := c.sharePosition(group, topic)
+	if err != nil {
+		return nil, err
+	}
+
+	admin := c.manager.Resources()
+	all, err := admin.Configs(c.ctx, kmsg.ConfigResourceTypeGroupConfig, group)
+	if err != nil {
+		err = c.operation(Target{Name: "getGroupConfigs", group: group}).commandError(err)
+		if placed && !wouldSkip {
+			return []string{"It is unknown whether the group drops failed jobs. " + err.Error()}, nil
+		}
+		return nil, err
+	}
+	if admin.DropsFailedRecords(c.ctx, all[group].Effective) {
+		warnings = append(warnings, "Group "+group+" drops the jobs that are rejected or run out of attempts. "+
+			"To keep them, name a topic with brolga group alter --dead-letter-topic.")
+	}
+
+	switch current := all[group].Dynamic[offsetResetKey]; {
+	case current != "" && reset != "" && current != reset:
+		return append(warnings, fmt.Sprintf("The group keeps its setting %s=%s.", offsetResetKey, current)), nil
+	case current != "":
+		return warnings, nil
+	case reset == "" && wouldSkip:
+		return nil, fmt.Errorf("topic %s has records for which group %s has no position; "+
+			"add --from-beginning to process them, or --from-latest to skip them", topic, group)
+	case reset == "" && placed:
+		return warnings, nil
+	}
+
+	change := ConfigChange{Set: map[string]string{offsetResetKey: cmp.Or(reset, "earliest")}}
+	_, err = c.ChangeGroupConfigs(group, GroupConfigChange{ConfigChange: change})
+	if placed && !wouldSkip { // the setting matters only for partitions that are empty or yet to be added
+		err = nil
+	}
+	return warnings, err
+}
+
+// sharePosition reports whether a share group has a position in any partition of a topic, and whether it lacks one in a partition that
+// may have records.
+func (c *Client) sharePosition(group, topic string) (placed, wouldSkip bool, _ error) {
+	found, err := c.Topic(topic)
+	if err != nil {
+		return false, false, err
+	}
+
+	described, err := kadm.NewClient(c.Kafka()).DescribeShareGroupOffsets(c.ctx, group)
+	switch err = cmp.Or(err, described[group].Err); {
+	case failure.Denied(err):
+		return false, false, errors.New(failure.Need("READ", "group "+group))
+	case err != nil && !errors.Is(err, kerr.GroupIDNotFound):
+		return false, false, c.operation(Target{}).commandError(err)
+	}
+
+	for _, p := range found.PartitionList {
+		offset, ok := described[group].Offsets[topic][p.Partition]
+		if ok && offset.Err == nil && offset.StartOffset >= 0 {
+			placed = true
+		} else if p.Records != 0 {
+			wouldSkip = true
+		}
+	}
+	return placed, wouldSkip, nil
+}

@@ -1,0 +1,116 @@
+package worker
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
+	"github.com/brolga-io/brolga/internal/client/records/serde"
+)
+
+// decompressor is shared, because it keeps a pool of buffers.
+var decompressor = kgo.DefaultDecompressor()
+
+// record returns nil and no error if the offset is a transaction marker, or if compaction has removed its record.
+func (d *delivery) record(topic string) (*kgo.Record, error) {
+	opts := kgo.ProcessFetchPartitionOpts{Topic: topic, Partition: d.partition, Offset: d.offset}
+	read, next := kgo.ProcessFetchPartition(opts, &kmsg.FetchResponseTopicPartition{RecordBatches: d.batches}, decompressor, nil)
+	switch {
+	case len(read.Records) > 0 && read.Records[0].Offset == d.offset:
+		return read.Records[0], nil
+	case next > d.offset:
+		return nil, nil
+	}
+	return nil, cmp.Or(read.Err, errors.New("the broker did not send the record"))
+}
+
+// job is what a handler receives.
+type job struct {
+	*records.JSONRecord[any]
+	Group         string `json:"group"`
+	DeliveryCount int16  `json:"deliveryCount"`
+}
+
+// jobEncoder builds the jobs of one worker.
+type jobEncoder struct {
+	pool      *pool
+	schemas   *codec.Decoder // nil before the first job and after an outage
+	locateErr error          // why the registry could not be located for the current part
+}
+
+// encode returns a job as one line of JSON.
+func (e *jobEncoder) encode(record *kgo.Record, deliveries int16) ([]byte, error) {
+	key, err := e.decode(record, true, record.Key)
+	if err != nil {
+		return nil, err
+	}
+	value, err := e.decode(record, false, record.Value)
+	if err != nil {
+		return nil, err
+	}
+
+	var line bytes.Buffer
+	encoder := json.NewEncoder(&line)
+	encoder.SetEscapeHTML(false)
+	err = encoder.Encode(job{records.NewJSONRecord(record, key, value, records.NestExact), e.pool.Group, deliveries})
+	return line.Bytes(), err
+}
+
+// decode decodes the key or the value of a record.
+func (e *jobEncoder) decode(record *kgo.Record, key bool, raw []byte) (decoded records.Decoded, err error) {
+	if e.pool.Raw {
+		return records.Decoded{Text: raw}, nil
+	}
+	if e.schemas == nil {
+		e.schemas = codec.NewDecoder(nil, record.Topic)
+		e.schemas.Strict = true
+		e.schemas.Locate = func() (registry *codec.Registry) {
+			registry, e.locateErr = e.pool.registry.get()
+			return registry
+		}
+	}
+
+	e.locateErr = nil
+	part := e.schemas.Part(record, key, serde.Auto)
+	switch {
+	case part.Problem == "":
+		return records.DecodedOf(part), nil
+	case e.locateErr != nil:
+		return decoded, outage{e.locateErr}
+	case part.Framed.Temporary:
+		e.schemas = nil // it would remember the failure
+		return decoded, outage{errors.New(part.Problem)}
+	case part.Schema().Type != "": // the schema was loaded, and the problem may quote the data
+		return decoded, fmt.Errorf("the data does not match schema %d", part.Schema().ID)
+	}
+	return decoded, errors.New(part.Problem)
+}
+
+// registryFinder looks for the schema registry until it has found one, but at most once a second for all workers.
+type registryFinder struct {
+	find func() (*codec.Registry, error)
+
+	mu    sync.Mutex
+	tried time.Time
+	found *codec.Registry
+	err   error
+}
+
+func (f *registryFinder) get() (*codec.Registry, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.found == nil && time.Since(f.tried) > time.Second {
+		f.found, f.err = f.find()
+		f.tried = time.Now()
+	}
+	return f.found, f.err
+}

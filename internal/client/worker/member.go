@@ -1,0 +1,219 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"errors"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/client/failure"
+)
+
+// idleWait is how long a worker without a job waits at a broker, or before it repeats a request. A stop can be delayed by as much.
+const idleWait = 250 * time.Millisecond
+
+// The types of acknowledgement, with the protocol's values.
+const (
+	gap int8 = iota // the offset has no record for applications
+	accept
+	release
+	reject
+	renew
+)
+
+// member is a member of a share group that holds at most one record. It has its own client, because a broker handles the requests of a
+// connection one at a time, and releases a member's records when its connection closes.
+type member struct {
+	client           *kgo.Client
+	id, group, topic string
+
+	assigned atomic.Pointer[[]int32] // the partitions, as of the last heartbeat
+	routed   atomic.Bool             // false if leaders may be outdated
+
+	topicID [16]byte
+	leaders map[int32][]int32 // the assigned partitions, by broker
+	epochs  map[int32]int32   // of the share sessions, by broker; 0 opens a session
+	fetches int
+	misses  int // fetches since the last delivery
+}
+
+// delivery is an offset that a member has acquired.
+type delivery struct {
+	broker, partition int32
+	offset            int64
+	count             int16
+	lock              time.Duration
+	batches           []byte
+}
+
+func newMember(opts []kgo.Opt, group, topic string) (*member, error) {
+	var least kversion.Versions
+	least.SetMaxKeyVersion(kmsg.ShareFetch.Int16(), 2) // earlier versions can neither limit a fetch nor renew a lock
+	client, err := kgo.NewClient(append(slices.Clip(opts), kgo.MinVersions(&least))...)
+
+	id := uuid.New()
+	m := &member{client: client, id: base64.RawURLEncoding.EncodeToString(id[:]), group: group, topic: topic, epochs: map[int32]int32{}}
+	m.assigned.Store(new([]int32))
+	return m, err
+}
+
+// heartbeat keeps the member in the group until ctx ends, and then leaves it.
+func (m *member) heartbeat(ctx context.Context, report func(error)) {
+	req := kmsg.ShareGroupHeartbeatRequest{GroupID: m.group, MemberID: m.id}
+	for wait := time.Duration(0); sched.Sleep(ctx, wait) == nil; {
+		wait = idleWait
+		req.SubscribedTopicNames = nil
+		if req.MemberEpoch == 0 {
+			req.SubscribedTopicNames = []string{m.topic}
+		}
+
+		resp, err := req.RequestWith(ctx, m.client)
+		if err == nil {
+			err = failure.BrokerError(resp.ErrorCode, resp.ErrorMessage)
+		}
+		if err != nil {
+			if req.MemberEpoch == 0 {
+				report(err)
+			}
+			req.MemberEpoch = 0 // joining again keeps the lock, which belongs to the share session
+			continue
+		}
+
+		req.MemberEpoch = resp.MemberEpoch
+		if resp.Assignment != nil {
+			var partitions []int32
+			for _, topic := range resp.Assignment.TopicPartitions {
+				partitions = topic.Partitions
+			}
+			m.assigned.Store(&partitions)
+		}
+		m.routed.Store(false)            // also finds the new leader of a partition that had none
+		if len(*m.assigned.Load()) > 0 { // a new group's first assignment comes with a later heartbeat
+			wait = time.Duration(resp.HeartbeatIntervalMillis) * time.Millisecond
+		}
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	req.MemberEpoch = -1
+	_, _ = req.RequestWith(ctx, m.client) // after a failure, the membership expires
+}
+
+// route looks up the leaders of the assigned partitions, unless they are known.
+func (m *member) route(ctx context.Context) error {
+	if m.routed.Swap(true) {
+		return nil
+	}
+
+	req := kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &m.topic}}}
+	resp, err := req.RequestWith(ctx, m.client)
+	if err != nil {
+		return err
+	}
+
+	leaders := map[int32][]int32{}
+	for _, topic := range resp.Topics {
+		m.topicID, err = topic.TopicID, kerr.ErrorForCode(topic.ErrorCode)
+		for _, p := range topic.Partitions {
+			if p.Leader >= 0 && slices.Contains(*m.assigned.Load(), p.Partition) {
+				leaders[p.Leader] = append(leaders[p.Leader], p.Partition)
+				slices.Sort(leaders[p.Leader])
+			}
+		}
+	}
+
+	if !maps.EqualFunc(leaders, m.leaders, slices.Equal) {
+		clear(m.epochs) // a session would go on fetching its former partitions
+	}
+	m.leaders = leaders
+	return err
+}
+
+// fetch asks the next broker for one record, and returns nil if there is none. A delivery can come with another partition's error.
+func (m *member) fetch(ctx context.Context) (acquired *delivery, err error) {
+	brokers := slices.Sorted(maps.Keys(m.leaders))
+	if len(brokers) == 0 {
+		return nil, sched.Sleep(ctx, idleWait)
+	}
+	m.fetches++
+	m.misses++
+	broker := brokers[m.fetches%len(brokers)]
+
+	const recordLimit = 1 // the acquire mode in which MaxRecords is strict
+	req := kmsg.ShareFetchRequest{
+		GroupID: &m.group, MemberID: &m.id, ShareSessionEpoch: m.nextEpoch(broker), Topics: []kmsg.ShareFetchRequestTopic{{TopicID: m.topicID}},
+		MinBytes: 1, MaxBytes: 1 << 20, MaxRecords: 1, BatchSize: 1, ShareAcquireMode: recordLimit,
+	}
+	for _, p := range m.leaders[broker] {
+		req.Topics[0].Partitions = append(req.Topics[0].Partitions, kmsg.ShareFetchRequestTopicPartition{Partition: p})
+	}
+	if m.misses >= len(brokers) { // an idle broker must not delay the jobs of a busy one
+		req.MaxWaitMillis = int32(idleWait.Milliseconds())
+	}
+
+	resp, err := req.RequestWith(ctx, m.client.Broker(int(broker)))
+	if err == nil {
+		err = failure.BrokerError(resp.ErrorCode, resp.ErrorMessage)
+	}
+	if err != nil {
+		delete(m.epochs, broker)
+		if errors.Is(err, kerr.ShareSessionNotFound) { // it has ended while the member was busy with another broker's job
+			err = nil
+		}
+		return nil, err
+	}
+
+	for _, topic := range resp.Topics {
+		for _, p := range topic.Partitions {
+			err = cmp.Or(err, failure.BrokerError(p.ErrorCode, p.ErrorMessage))
+			for _, offsets := range p.AcquiredRecords {
+				m.misses = 0
+				lock := time.Duration(resp.AcquisitionLockTimeoutMillis) * time.Millisecond
+				acquired = &delivery{broker, p.Partition, offsets.FirstOffset, offsets.DeliveryCount, lock, p.Records}
+			}
+		}
+	}
+	return acquired, err
+}
+
+func (m *member) nextEpoch(broker int32) int32 {
+	m.epochs[broker]++
+	return m.epochs[broker] - 1
+}
+
+// acknowledge returns once the broker has stored an acknowledgement. It takes no context, because canceling a request closes the
+// connection, and with it the session. The client's timeouts apply.
+func (m *member) acknowledge(d *delivery, kind int8) error {
+	batch := kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch{
+		FirstOffset: d.offset, LastOffset: d.offset, AcknowledgeTypes: []int8{kind},
+	}
+	partition := kmsg.ShareAcknowledgeRequestTopicPartition{Partition: d.partition}
+	partition.AcknowledgementBatches = append(partition.AcknowledgementBatches, batch)
+	req := kmsg.ShareAcknowledgeRequest{
+		GroupID: &m.group, MemberID: &m.id, ShareSessionEpoch: m.nextEpoch(d.broker), IsRenewAck: kind == renew,
+		Topics: []kmsg.ShareAcknowledgeRequestTopic{{TopicID: m.topicID, Partitions: []kmsg.ShareAcknowledgeRequestTopicPartition{partition}}},
+	}
+
+	resp, err := req.RequestWith(context.Background(), m.client.Broker(int(d.broker)))
+	if err != nil {
+		return err
+	}
+	err = failure.BrokerError(resp.ErrorCode, resp.ErrorMessage)
+	for _, topic := range resp.Topics {
+		for _, p := range topic.Partitions {
+			err = cmp.Or(err, failure.BrokerError(p.ErrorCode, p.ErrorMessage))
+		}
+	}
+	return err
+}
