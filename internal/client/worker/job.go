@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -20,13 +22,22 @@ import (
 // decompressor is shared, because it keeps a pool of buffers.
 var decompressor = kgo.DefaultDecompressor()
 
-// record returns nil and no error if the offset is a transaction marker, or if compaction has removed its record.
+// record decodes the batches, which it then drops. It returns nil and no error if the offset is a transaction marker, or if
+// compaction has removed its record.
 func (d *delivery) record(topic string) (*kgo.Record, error) {
 	opts := kgo.ProcessFetchPartitionOpts{Topic: topic, Partition: d.partition, Offset: d.offset}
 	read, next := kgo.ProcessFetchPartition(opts, &kmsg.FetchResponseTopicPartition{RecordBatches: d.batches}, decompressor, nil)
+	d.batches = nil
+
 	switch {
 	case len(read.Records) > 0 && read.Records[0].Offset == d.offset:
-		return read.Records[0], nil
+		// A copy does not keep the whole batch in memory while the job runs.
+		record := *read.Records[0]
+		record.Key, record.Value, record.Headers = bytes.Clone(record.Key), bytes.Clone(record.Value), slices.Clone(record.Headers)
+		for i, h := range record.Headers {
+			record.Headers[i] = kgo.RecordHeader{Key: strings.Clone(h.Key), Value: bytes.Clone(h.Value)}
+		}
+		return &record, nil
 	case next > d.offset:
 		return nil, nil
 	}

@@ -44,8 +44,8 @@ type member struct {
 	topicID [16]byte
 	leaders map[int32][]int32 // the assigned partitions, by broker
 	epochs  map[int32]int32   // of the share sessions, by broker; 0 opens a session
-	fetches int
-	misses  int // fetches since the last delivery
+	turn    int               // selects the broker of a fetch
+	misses  int               // fetches since the last delivery
 }
 
 // delivery is an offset that a member has acquired.
@@ -55,6 +55,11 @@ type delivery struct {
 	count             int16
 	lock              time.Duration
 	batches           []byte
+}
+
+type acknowledgement struct {
+	*delivery
+	kind int8
 }
 
 func newMember(opts []kgo.Opt, group, topic string) (*member, error) {
@@ -141,42 +146,49 @@ func (m *member) route(ctx context.Context) error {
 }
 
 // fetch asks the next broker for one record, and returns nil if there is none. A delivery can come with another partition's error.
-func (m *member) fetch(ctx context.Context) (acquired *delivery, err error) {
+func (m *member) fetch() (*delivery, error) {
 	brokers := slices.Sorted(maps.Keys(m.leaders))
 	if len(brokers) == 0 {
-		return nil, sched.Sleep(ctx, idleWait)
-	}
-	m.fetches++
-	m.misses++
-	broker := brokers[m.fetches%len(brokers)]
-
-	const recordLimit = 1 // the acquire mode in which MaxRecords is strict
-	req := kmsg.ShareFetchRequest{
-		GroupID: &m.group, MemberID: &m.id, ShareSessionEpoch: m.nextEpoch(broker), Topics: []kmsg.ShareFetchRequestTopic{{TopicID: m.topicID}},
-		MinBytes: 1, MaxBytes: 1 << 20, MaxRecords: 1, BatchSize: 1, ShareAcquireMode: recordLimit,
-	}
-	for _, p := range m.leaders[broker] {
-		req.Topics[0].Partitions = append(req.Topics[0].Partitions, kmsg.ShareFetchRequestTopicPartition{Partition: p})
-	}
-	if m.misses >= len(brokers) { // an idle broker must not delay the jobs of a busy one
-		req.MaxWaitMillis = int32(idleWait.Milliseconds())
+		time.Sleep(idleWait)
+		return nil, nil
 	}
 
-	resp, err := req.RequestWith(ctx, m.client.Broker(int(broker)))
+	m.turn++
+	acquired, err := m.send(brokers[m.turn%len(brokers)], nil, true)
+	if errors.Is(err, kerr.ShareSessionNotFound) { // it has ended while the member was busy with another broker's job
+		err = nil
+	}
+	return acquired, err
+}
+
+// acknowledge returns once the broker has stored an acknowledgement. If mayFetch is set, the same request may acquire the next record,
+// even if the acknowledgement fails.
+func (m *member) acknowledge(d *delivery, kind int8, mayFetch bool) (next *delivery, _ error) {
+	// Fetching from the same broker must not keep other brokers, or a new assignment, from their turn.
+	return m.send(d.broker, &acknowledgement{d, kind}, mayFetch && len(m.leaders) == 1 && m.routed.Load())
+}
+
+// send sends a ShareFetch request, and returns the error of ack or, if that is nil, of the fetch. It takes no context, because a canceled
+// request may have used an attempt of some job. The client's timeouts apply.
+func (m *member) send(broker int32, ack *acknowledgement, fetches bool) (acquired *delivery, err error) {
+	resp, err := m.newRequest(broker, ack, fetches).RequestWith(context.Background(), m.client.Broker(int(broker)))
 	if err == nil {
 		err = failure.BrokerError(resp.ErrorCode, resp.ErrorMessage)
 	}
 	if err != nil {
 		delete(m.epochs, broker)
-		if errors.Is(err, kerr.ShareSessionNotFound) { // it has ended while the member was busy with another broker's job
-			err = nil
-		}
 		return nil, err
 	}
+	m.epochs[broker]++
 
 	for _, topic := range resp.Topics {
 		for _, p := range topic.Partitions {
-			err = cmp.Or(err, failure.BrokerError(p.ErrorCode, p.ErrorMessage))
+			if ack != nil {
+				err = cmp.Or(err, failure.BrokerError(p.AcknowledgeErrorCode, p.AcknowledgeErrorMessage))
+			} else {
+				err = cmp.Or(err, failure.BrokerError(p.ErrorCode, p.ErrorMessage))
+			}
+
 			for _, offsets := range p.AcquiredRecords {
 				m.misses = 0
 				lock := time.Duration(resp.AcquisitionLockTimeoutMillis) * time.Millisecond
@@ -187,33 +199,30 @@ func (m *member) fetch(ctx context.Context) (acquired *delivery, err error) {
 	return acquired, err
 }
 
-func (m *member) nextEpoch(broker int32) int32 {
-	m.epochs[broker]++
-	return m.epochs[broker] - 1
-}
-
-// acknowledge returns once the broker has stored an acknowledgement. It takes no context, because canceling a request closes the
-// connection, and with it the session. The client's timeouts apply.
-func (m *member) acknowledge(d *delivery, kind int8) error {
-	batch := kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch{
-		FirstOffset: d.offset, LastOffset: d.offset, AcknowledgeTypes: []int8{kind},
-	}
-	partition := kmsg.ShareAcknowledgeRequestTopicPartition{Partition: d.partition}
-	partition.AcknowledgementBatches = append(partition.AcknowledgementBatches, batch)
-	req := kmsg.ShareAcknowledgeRequest{
-		GroupID: &m.group, MemberID: &m.id, ShareSessionEpoch: m.nextEpoch(d.broker), IsRenewAck: kind == renew,
-		Topics: []kmsg.ShareAcknowledgeRequestTopic{{TopicID: m.topicID, Partitions: []kmsg.ShareAcknowledgeRequestTopicPartition{partition}}},
+func (m *member) newRequest(broker int32, ack *acknowledgement, fetches bool) *kmsg.ShareFetchRequest {
+	topic := kmsg.ShareFetchRequestTopic{TopicID: m.topicID}
+	for _, number := range m.leaders[broker] {
+		partition := kmsg.ShareFetchRequestTopicPartition{Partition: number}
+		if ack != nil && ack.partition == number {
+			partition.AcknowledgementBatches = []kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch{
+				{FirstOffset: ack.offset, LastOffset: ack.offset, AcknowledgeTypes: []int8{ack.kind}},
+			}
+		}
+		topic.Partitions = append(topic.Partitions, partition)
 	}
 
-	resp, err := req.RequestWith(context.Background(), m.client.Broker(int(d.broker)))
-	if err != nil {
-		return err
+	const recordLimit = 1 // the acquire mode in which MaxRecords is strict
+	req := &kmsg.ShareFetchRequest{
+		GroupID: &m.group, MemberID: &m.id, ShareSessionEpoch: m.epochs[broker], Topics: []kmsg.ShareFetchRequestTopic{topic},
+		ShareAcquireMode: recordLimit,
+		IsRenewAck:       !fetches, // such a request acquires nothing, and can have any type of acknowledgement
 	}
-	err = failure.BrokerError(resp.ErrorCode, resp.ErrorMessage)
-	for _, topic := range resp.Topics {
-		for _, p := range topic.Partitions {
-			err = cmp.Or(err, failure.BrokerError(p.ErrorCode, p.ErrorMessage))
+	if fetches {
+		req.MinBytes, req.MaxBytes, req.MaxRecords, req.BatchSize = 1, 1<<20, 1, 1
+		m.misses++
+		if m.misses >= len(m.leaders) { // an idle broker must not delay the jobs of a busy one
+			req.MaxWaitMillis = int32(idleWait.Milliseconds())
 		}
 	}
-	return err
+	return req
 }

@@ -108,9 +108,8 @@ func (p *pool) work() {
 		var acquired *delivery
 		err := m.route(p.stopping)
 		p.fetching.RLock()
-		// A stop does not cancel the fetch, which may already have used an attempt of some job.
 		if err == nil && p.stopping.Err() == nil {
-			acquired, err = m.fetch(p.aborting)
+			acquired, err = m.fetch()
 		}
 		p.fetching.RUnlock()
 
@@ -118,10 +117,13 @@ func (p *pool) work() {
 			m.routed.Store(false)
 			p.report(err)
 		}
-		if acquired != nil {
-			p.process(m, jobs, acquired)
-		} else if err != nil {
+		if err != nil && acquired == nil {
 			sched.SleepUnless(p.stopping.Done(), idleWait)
+		}
+
+		// A job is run even if it arrives during a stop, because it has used an attempt.
+		for acquired != nil {
+			acquired = p.process(m, jobs, acquired)
 		}
 	}
 }
@@ -143,16 +145,16 @@ func (p *pool) report(err error) {
 	}
 }
 
-// process runs the job of a delivery, and acknowledges it.
-func (p *pool) process(m *member, jobs *jobEncoder, d *delivery) {
+// process runs the job of a delivery, and acknowledges it. It returns the next delivery if that has come with the response.
+func (p *pool) process(m *member, jobs *jobEncoder, d *delivery) (next *delivery) {
 	log := func(event string, reason error) {
 		p.Logf("Offset %d of partition %d (delivery %d) %s: %v", d.offset, d.partition, d.count, event, reason)
 	}
 
 	record, result := d.record(p.Topic)
 	if record == nil && result == nil {
-		_ = m.acknowledge(d, gap) // after a failure, the offset comes again
-		return
+		next, _ = p.settle(m, d, gap) // after a failure, the offset comes again
+		return next
 	}
 
 	ctx, cancel := context.WithCancelCause(p.aborting)
@@ -173,19 +175,12 @@ func (p *pool) process(m *member, jobs *jobEncoder, d *delivery) {
 		kind, total, event = reject, &p.totals.Rejected, "is rejected"
 	}
 
-	// During a stop, the fetches of the other workers must not get this job again, or its successor.
-	if p.stopping.Err() != nil {
-		p.fetching.Lock()
-		p.fetching.Unlock() //nolint:staticcheck // only waits
-	}
-
 	err := context.Cause(ctx)
 	if !errors.Is(err, errLockLost) {
-		err = m.acknowledge(d, kind)
+		next, err = p.settle(m, d, kind)
 	}
 	if err != nil {
 		total, event, result = &p.totals.Unconfirmed, "may be delivered again", err
-		delete(m.epochs, d.broker)
 	}
 	if result != nil {
 		log(event, result)
@@ -194,6 +189,20 @@ func (p *pool) process(m *member, jobs *jobEncoder, d *delivery) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	*total++
+	return next
+}
+
+// settle sends the last acknowledgement of a delivery, and fetches the next unless the workers are stopping.
+func (p *pool) settle(m *member, d *delivery, kind int8) (next *delivery, _ error) {
+	if p.stopping.Err() != nil {
+		// A fetch that another worker has begun must not get this job again, or its successor.
+		p.fetching.Lock()
+		p.fetching.Unlock() //nolint:staticcheck // only waits
+	}
+
+	p.fetching.RLock()
+	defer p.fetching.RUnlock()
+	return m.acknowledge(d, kind, p.stopping.Err() == nil)
 }
 
 // keepLock renews the lock of a delivery until done is closed, and calls cancel if it is lost.
@@ -204,7 +213,7 @@ func keepLock(m *member, d *delivery, done <-chan struct{}, cancel context.Cance
 
 	// Only a renewal reveals that the leader has changed, so they are more frequent than the lock requires.
 	for sched.SleepUnless(done, min(d.lock/3, time.Second)) {
-		err := m.acknowledge(d, renew)
+		_, err := m.acknowledge(d, renew, false)
 		if err == nil {
 			expiry.Reset(d.lock)
 			continue
