@@ -286,6 +286,7 @@ func TestKeyOrderUnderTorture(t *testing.T) {
 //   - speedup, the rate divided by that of one member of a consumer group, on the same broker and records
 //   - least-share, the jobs of the least busy worker divided by the average
 //   - sent/produced, in bytes
+//   - peak-MiB, the resident memory of brolga work, which has no least-share
 func BenchmarkKeyOrder(b *testing.B) {
 	type load struct {
 		workers       orderedWorkers
@@ -298,6 +299,8 @@ func BenchmarkKeyOrder(b *testing.B) {
 		"java/50-workers":            {orderedWorkers{client: "java", count: 50}, 1000, 30_000},
 		"java/50-workers-5-per-poll": {orderedWorkers{client: "java", count: 50, javaSettings: perPoll(5)}, 1000, 30_000},
 		"java/50-workers-1-per-poll": {orderedWorkers{client: "java", count: 50, javaSettings: perPoll(1)}, 1000, 10_000},
+		"work/16-workers":            {orderedWorkers{client: "work", count: 16}, 1000, 12_000},
+		"work/100-workers":           {orderedWorkers{client: "work", count: 100}, 1000, 30_000},
 	}
 	for _, client := range []string{"java", "librdkafka", "franz-go"} {
 		loads[client+"/16-workers"] = load{orderedWorkers{client: client, count: 16}, 1000, 12_000}
@@ -311,7 +314,13 @@ func BenchmarkKeyOrder(b *testing.B) {
 			load.workers.jobMs = 20
 			metrics := fmt.Sprint("http://127.0.0.1:", harness.FreePort(b))
 			f, producer := startOrdered(b, 1, "metrics.listener="+metrics)
-			out, _ := load.workers.start(b, f)
+			var out *harness.Output
+			var command *harness.Process
+			if load.workers.client == "work" {
+				out, command = load.workers.startWork(b, f)
+			} else {
+				out, _ = load.workers.start(b, f)
+			}
 			awaitWorkers(b, producer, out, load.workers.count)
 
 			inBefore, outBefore := topicBytes(b, metrics)
@@ -331,7 +340,11 @@ func BenchmarkKeyOrder(b *testing.B) {
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(rate, "records/s")
 			b.ReportMetric(rate/ordinaryRate(b, f, load.workers.jobMs), "speedup")
-			b.ReportMetric(float64(least*load.workers.count)/float64(len(records)), "least-share")
+			if command != nil {
+				b.ReportMetric(peakMiB(b, command.Pid()), "peak-MiB")
+			} else {
+				b.ReportMetric(float64(least*load.workers.count)/float64(len(records)), "least-share")
+			}
 			b.ReportMetric((sent-outBefore)/(in-inBefore), "sent/produced")
 		})
 	}
