@@ -68,6 +68,8 @@ func (c *Client) sharePosition(group, topic string) (placed, wouldSkip bool, _ e
 	switch err = cmp.Or(err, described[group].Err); {
 	case failure.Denied(err):
 		return false, false, errors.New(failure.Need("READ", "group "+group))
+	case err != nil && failure.Unsupported(err):
+		return false, false, errors.New("the brokers do not support share groups; use brolga, or Kafka 4.2 or later")
 	case err != nil && !errors.Is(err, kerr.GroupIDNotFound):
 		return false, false, c.operation(Target{}).commandError(err)
 	}

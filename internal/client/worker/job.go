@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/records/serde"
+	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 )
 
 // decompressor is shared, because it keeps a pool of buffers.
@@ -26,7 +27,8 @@ var decompressor = kgo.DefaultDecompressor()
 // compaction has removed its record.
 func (d *delivery) record(topic string) (*kgo.Record, error) {
 	opts := kgo.ProcessFetchPartitionOpts{Topic: topic, Partition: d.partition, Offset: d.offset}
-	read, next := kgo.ProcessFetchPartition(opts, &kmsg.FetchResponseTopicPartition{RecordBatches: d.batches}, decompressor, nil)
+	fetched := &kmsg.FetchResponseTopicPartition{Partition: d.partition, RecordBatches: d.batches}
+	read, next := kgo.ProcessFetchPartition(opts, fetched, decompressor, nil)
 	d.batches = nil
 
 	switch {
@@ -92,14 +94,21 @@ func (e *jobEncoder) decode(record *kgo.Record, key bool, raw []byte) (decoded r
 
 	e.locateErr = nil
 	part := e.schemas.Part(record, key, serde.Auto)
+	var framed codec.Decoded
+	if part.Framed != nil {
+		framed = *part.Framed
+	} else if raw != nil { // without the registry's answer, Part takes data that only may have a schema ID for another format
+		framed, _ = e.schemas.Decode(record, key, true)
+	}
+
 	switch {
+	case framed.Temporary:
+		e.schemas = nil // it would remember the failure
+		return decoded, outage{errors.New(framed.Problem)}
+	case e.locateErr != nil && (part.Problem != "" || schemaclient.IsOutage(e.locateErr)):
+		return decoded, outage{e.locateErr}
 	case part.Problem == "":
 		return records.DecodedOf(part), nil
-	case e.locateErr != nil:
-		return decoded, outage{e.locateErr}
-	case part.Framed.Temporary:
-		e.schemas = nil // it would remember the failure
-		return decoded, outage{errors.New(part.Problem)}
 	case part.Schema().Type != "": // the schema was loaded, and the problem may quote the data
 		return decoded, fmt.Errorf("the data does not match schema %d", part.Schema().ID)
 	}
