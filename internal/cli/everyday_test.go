@@ -29,11 +29,14 @@ func TestMistakesAreRejectedBeforeConnecting(t *testing.T) {
 		"produce t --value v --tombstone": "cannot be combined", "produce t --input json --key-separator :": "cannot be combined",
 		"produce t --value-schema 0": "start at 1", "consume t --filter key==": "--filter", "consume t -g g -o 1": "cannot be combined",
 		"consume t --format json": "--json", "redrive t --search=": "is empty", "redrive t --filter=": "--filter",
+		"work g t": "either --post or a command", "work g --post http://h": "a group, a topic", "work g t --post h:80": "expected a URL",
+		"work g t --post http://h --workers 0": "from 1 to", "work g t --post http://h --timeout 0s": "positive",
+		"work g t --post http://h --header x": "invalid header", "work g t --post http://h --from-beginning --from-latest": "cannot be combined",
 	} {
 		env, _, stderr := clitest.Env("")
 		root := native.Family("brolga", "",
 			topic.Command(env), group.Command(env), acl.Command(env),
-			records.ProduceCommand(env), records.ConsumeCommand(env), records.RedriveCommand(env))
+			records.ProduceCommand(env), records.ConsumeCommand(env), records.RedriveCommand(env), records.WorkCommand(env))
 		code := native.Execute(env, root, append(strings.Fields(line), "-b", address))
 		if code != native.ExitUsage || !strings.Contains(stderr.String(), want) {
 			t.Errorf("%s: exit code %d, want 2 and %q:\n%s", line, code, want, stderr)

@@ -279,17 +279,22 @@ func TestWorkSkipsNothingBySurprise(t *testing.T) {
 	w.stop(0, 0, 0, 0)
 	s.soonExits(0, `"$BINARY" configs --bootstrap-server `+s.address+" --describe --group e", "share.auto.offset.reset=earliest")
 
-	w = s.work("g jobs --from-latest -- cat")
-	s.soonExits(0, "brolga group describe g --json", `"committedOffset": 1,`)
-	s.run("brolga produce jobs --value new")
-	w.await(w.Stdout, `^.*"new"`)
-	w.stop(1, 0, 0, 0)
-
-	w = s.work("g jobs --from-beginning -- cat")
+	skipsOld := func(flag string) runningWork {
+		w := s.work("g jobs " + flag + " -- cat")
+		waittest.Until(t, "a new record is delivered", func() bool {
+			s.run("brolga produce jobs --value new")
+			return strings.Contains(w.Stdout.String(), `"new"`)
+		})
+		w.Signal(syscall.SIGTERM)
+		w.Wait(t, waittest.Timeout)
+		if strings.Contains(w.Stdout.String(), `"old"`) {
+			t.Errorf("with %s, the old record was delivered", flag)
+		}
+		return w
+	}
+	skipsOld("--from-latest")
+	w = skipsOld("--from-beginning")
 	w.await(w.Stderr, "keeps its setting share.auto.offset.reset=latest")
-	s.run("brolga produce jobs --value newer")
-	w.await(w.Stdout, `^.*"newer"`)
-	w.stop(1, 0, 0, 0)
 
 	if !harness.Kafka() {
 		s.run("brolga group alter d --set share.failed.records=drop")
@@ -341,7 +346,12 @@ func TestWorkReadsAllPartitionsAndPassesTransactionMarkers(t *testing.T) {
 
 	w := s.work("g many --from-beginning -- cat")
 	w.await(w.Stdout, `^(.*"deliveryCount":1}\n){18}`)
-	s.soonExits(0, "brolga group describe g --json | grep -c '\"committedOffset\": 8,'", "^3$")
+	for partition := range 3 {
+		w.await(w.Stdout, fmt.Sprintf(`"partition":%d,"offset":6,`, partition))
+	}
+	if !harness.Kafka() { // Kafka stores its position later
+		s.soonExits(0, `brolga group describe g --json | grep -c '"committedOffset": 8,'`, "^3$")
+	}
 	w.stop(18, 0, 0, 0)
 }
 
@@ -355,7 +365,7 @@ func TestWorkDecodesWithTheRegistryAndOutlastsItsOutage(t *testing.T) {
 	s.run(`brolga topic create jobs -p 1
 		echo '{"type": "record", "name": "Job", "fields": [{"name": "n", "type": "int"}]}' > job.avsc
 		brolga schema register jobs-value job.avsc
-		brolga produce jobs --value '{"n": 1}'
+		brolga produce jobs --value '{"n": 10000}' # has the size of a long
 		printf '\0\0\0\0\x63private' > unknown; brolga produce jobs --raw --value-file unknown`)
 
 	w := s.work("g jobs --from-beginning --registry http://" + relayed + " -- cat")
@@ -365,12 +375,12 @@ func TestWorkDecodesWithTheRegistryAndOutlastsItsOutage(t *testing.T) {
 	t.Cleanup(func() { listener.Close() })
 	go http.Serve(listener, httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: registry}))
 
-	w.await(w.Stdout, `"value":{"n":1},.*"deliveryCount":1}`)
+	w.await(w.Stdout, `"value":{"n":10000},.*"deliveryCount":1}`)
 	w.await(w.Stderr, `Offset 1 .*delivery 2\) is released: Schema 99 is not in`)
 	w.stop(1, 0, 2, 0)
 
 	w = s.work("own jobs --from-beginning -- cat")
-	w.await(w.Stdout, `"value":{"n":1},`)
+	w.await(w.Stdout, `"value":{"n":10000},`)
 	w = s.work("raw jobs --from-beginning --raw -- cat")
 	w.await(w.Stdout, `"offset":1,.*"valueEncoding":"base64"`)
 }

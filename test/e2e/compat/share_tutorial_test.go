@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"os/exec"
@@ -29,15 +30,15 @@ func TestOrderedQueueTutorial(t *testing.T) {
 		t.Fatal(err)
 	}
 	b, dir := harness.Start(t, "share.coordinator.state.topic.num.partitions=1"), t.TempDir()
-	python := filepath.Join(harness.Root(t), "test/e2e/compat/python/venv/bin")
+	page = bytes.ReplaceAll(page, []byte("3000"), fmt.Append(nil, harness.FreePort(t)))
 
 	run := func(script string) string {
 		cmd := exec.Command("bash", "-ec", `brolga() { "$BROLGA" "$@"; }; `+script)
 		cmd.Dir, cmd.SysProcAttr = dir, &syscall.SysProcAttr{Setpgid: true}
-		cmd.Env = append(os.Environ(), "PATH="+python+":"+os.Getenv("PATH"), "BROLGA="+harness.Binary(t),
+		cmd.Env = append(os.Environ(), "BROLGA="+harness.Binary(t),
 			"BROLGA_BOOTSTRAP_SERVER="+b.Address, "BROLGA_CONFIG_DIR="+os.DevNull)
 		output, err := cmd.CombinedOutput()
-		if strings.Contains(script, "& done") {
+		if strings.Contains(script, " &\n") {
 			t.Cleanup(func() { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) })
 		}
 		notYet := strings.HasPrefix(script, "cat ") || strings.HasPrefix(script, "brolga group describe")
@@ -51,9 +52,9 @@ func TestOrderedQueueTutorial(t *testing.T) {
 	var command string
 	for _, block := range regexp.MustCompile("(?s)```(\\w+)\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
 		switch language, text := block[1], block[2]; language {
-		case "python":
-			text = strings.ReplaceAll(text, "localhost:9092", b.Address)
-			if err := os.WriteFile(filepath.Join(dir, "worker.py"), []byte(text), 0o600); err != nil {
+		case "python": // see TestTutorialWorkerBooksEachPaymentOnce
+		case "js":
+			if err := os.WriteFile(filepath.Join(dir, "handler.js"), []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
 		case "sh":
@@ -67,6 +68,13 @@ func TestOrderedQueueTutorial(t *testing.T) {
 				return nil
 			})
 		}
+	}
+
+	// The handler skips a repeated payment.
+	run("brolga produce payments --key bob --value first; brolga produce payments --key bob --value fourth")
+	waittest.Until(t, "the last payment is booked", func() bool { return strings.Contains(run("cat bob.txt"), "fourth") })
+	if got := words(run("cat bob.txt")); got != "bob first bob second bob third bob fourth" {
+		t.Errorf("the ledger has %q", got)
 	}
 }
 
