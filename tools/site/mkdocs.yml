@@ -47,6 +47,7 @@ nav:
           - Connecting an application: use/clients.md
           - Consumer groups: use/consumer-groups.md
           - Share groups (queues): use/share-groups.md
+          - Queue workers in any language: use/workers.md
           - Kafka Streams: use/streams-groups.md
           - Schema registry: use/schema-registry.md
           - Schema tools: use/schema-tools.md
