@@ -14,6 +14,8 @@ import (
 const (
 	gracePeriod = time.Second
 	closePeriod = 500 * time.Millisecond
+	// patientClosePeriod is how long Run waits after the signal that WaitForSecondSignal refers to.
+	patientClosePeriod = 5 * time.Second
 	// duplicateSignalWindow is the interval within which a repeated signal counts as one. timeout(1) signals both the tool and its
 	// process group, so the tool receives the signal twice.
 	duplicateSignalWindow = 200 * time.Millisecond
@@ -124,6 +126,7 @@ func runStoppable(env *Env, run func(*Env) int) (code int, ended bool) {
 
 	requestStop(&SignalError{received})
 	signaledAt := time.Now()
+	limit := gracePeriod + closePeriod
 	for state.patient.Load() && canceled.Err() == nil {
 		select {
 		case code = <-done:
@@ -131,13 +134,13 @@ func runStoppable(env *Env, run func(*Env) int) (code int, ended bool) {
 		case <-signals:
 			if time.Since(signaledAt) > duplicateSignalWindow {
 				cancelRequests(&SignalError{received})
-				signaledAt = time.Now()
+				signaledAt, limit = time.Now(), patientClosePeriod
 			}
 		}
 	}
 
 	graceExpired := time.After(gracePeriod)
-	closeExpired := time.After(gracePeriod + closePeriod)
+	closeExpired := time.After(limit)
 	for {
 		select {
 		case code = <-done:
