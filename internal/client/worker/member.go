@@ -218,7 +218,8 @@ func (m *member) newRequest(broker int32, ack *acknowledgement, fetches bool) *k
 		IsRenewAck:       !fetches, // such a request acquires nothing, and can have any type of acknowledgement
 	}
 	if fetches {
-		req.MinBytes, req.MaxBytes, req.MaxRecords, req.BatchSize = 1, 1<<20, 1, 1
+		req.MinBytes, req.MaxBytes = 1, 1<<20
+		req.MaxRecords, req.BatchSize = 1, 1
 		m.misses++
 		if m.misses >= len(m.leaders) { // an idle broker must not delay the jobs of a busy one
 			req.MaxWaitMillis = int32(idleWait.Milliseconds())

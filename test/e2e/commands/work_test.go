@@ -187,17 +187,21 @@ func TestWorkUsesNoAttemptsDuringAnOutage(t *testing.T) {
 	}
 	w.stop(1, 0, 0, 0)
 
-	// A stop does not wait for the end of an outage.
+	// A stop does not wait for the end of an outage, and the idle workers do not take the job that it releases.
+	if !harness.Kafka() {
+		s.run("brolga group alter g --set share.retry.backoff.ms=0")
+	}
+	w = s.work("g jobs --workers 8 --post http://" + freeAddress(t))
+	s.soonExits(0, `brolga group describe g --json | grep -c '"partitions"'`, "^8$")
 	s.run("brolga produce jobs --value b")
-	w = s.work("g jobs --post http://" + freeAddress(t))
 	w.await(w.Stderr, "Offset 1 .* outage")
 	w.stop(0, 0, 1, 0)
 }
 
 func TestWorkRunsALongJobOnceAndHoldsNoOther(t *testing.T) {
 	s := startJobs(t)
-	s.run("brolga group alter g --set share.record.lock.duration.ms=3s; printf 'long\\nshort\\n' | brolga produce jobs")
-	w := s.work(`g jobs --from-beginning -- sh -c 'read job; echo "$job"; case $job in *long*) sleep 9;; esac'`)
+	s.run("brolga group alter g --set share.record.lock.duration.ms=4s; printf 'long\\nshort\\n' | brolga produce jobs")
+	w := s.work(`g jobs --from-beginning -- sh -c 'read job; echo "$job"; case $job in *long*) sleep 12;; esac'`)
 	w.await(w.Stdout, `^.*"long".*"deliveryCount":1}\n.*"short".*"deliveryCount":1}\n`)
 	w.stop(2, 0, 0, 0)
 }
@@ -244,18 +248,19 @@ func TestWorkStopsSafely(t *testing.T) {
 	s.check(os.WriteFile(filepath.Join(s.dir, "finish"), nil, 0o600))
 	w.ends(1, 0, 0, 0)
 
-	// A second signal releases the job, and the idle workers do not take it.
+	// A second signal releases the job.
 	next := serveJobs(t, address)
-	w = s.work("g jobs --workers 8 --post http://" + address)
+	w = s.work("g jobs --post http://" + address)
 	running := next().is(t, "2", 1)
 	w.Signal(syscall.SIGTERM)
 	w.await(w.Stderr, "Finishing")
-	<-time.After(time.Second) // an earlier signal would be taken for a duplicate of the first
+	signaled := time.Now()
+	waittest.Until(t, "a signal no longer counts as a duplicate of the first", func() bool { return time.Since(signaled) > time.Second })
 	w.Signal(syscall.SIGTERM)
 	running.awaitCancellation(t)
 	w.ends(0, 0, 1, 0)
 
-	// SIGKILL also ends the children of the command, which would keep the output open.
+	// SIGKILL also ends the children of the command.
 	w = s.work(`g jobs -- sh -c 'cat; sleep 600 & echo child $!; wait'`)
 	w.await(w.Stdout, `"deliveryCount":2}\nchild \d+\n`)
 	_, child, _ := strings.Cut(strings.TrimSpace(w.Stdout.String()), "child ")
