@@ -134,6 +134,7 @@ var withoutStep = exemptions{
 	"cluster (decommission|throttle)":              "it needs several brokers",
 	"mirror (verify|sync-group|promote|copy-back)": "it waits for the source for seconds; see test/e2e/mirror",
 	"lab .*":                         "it needs a running lab",
+	"work":                           "it runs until it is stopped; see test/e2e/commands",
 	"log accept-loss|quorum recover": "it needs a stopped node; see TestCommandsOnAStoppedNode",
 }
 
