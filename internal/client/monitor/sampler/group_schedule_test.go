@@ -1,6 +1,7 @@
 package sampler
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -134,5 +135,23 @@ func TestViewedGroupIsCurrentAndOthersAreMarkedStale(t *testing.T) {
 	}
 	if f.pollAfter(time.Minute)[name] != 0 {
 		t.Error("the group is still described after its page was closed")
+	}
+}
+
+// Polls are a second apart while a page is open. Afterwards, one second of records must not be set against many seconds of commits.
+func TestGrowthUsesCurrentEndOffsets(t *testing.T) {
+	f := newManyGroups(t)
+	f.Ends.manual = true
+	setFetch(f.Ends, func(context.Context, *Ends) (*Ends, error) {
+		end := f.Now().Unix() // one record per second
+		return &Ends{at: f.Now(), meta: f.Meta.Newest.Load(), Topics: map[string][]PartitionEnds{"t": {{End: end}}}}, nil
+	})
+	f.Ends.poll(t.Context(), f.Now)
+	f.pollAfter(0)
+
+	f.pollAfter(9 * time.Second) // commits one record
+	growth := f.Groups.Newest.Load().Get(groupName(0)).Progress.growth
+	if got := growth.last() - growth[0].value; got != 8 {
+		t.Errorf("the lag has grown by %d, want 8", got)
 	}
 }

@@ -90,6 +90,11 @@ type Commit struct {
 
 // fetchGroups lists all groups and describes those that are due.
 func (s *Sampler) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error) {
+	// End offsets from the previous poll would set the records of one interval against the commits of the next, which can be longer.
+	if prev.hasBacklog() && s.Ends.Newest.Load().SampledBefore(s.Now().Add(-2*s.Ends.Interval())) {
+		awaitRefresh(ctx, time.Second, s.Ends)
+	}
+
 	groups := &Groups{At: s.Now(), Groups: map[string]*Group{}}
 	if err := s.listGroups(ctx, groups, prev); err != nil {
 		return nil, err
@@ -107,6 +112,11 @@ func (s *Sampler) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error
 
 	s.trackProgress(ctx, groups, prev, ends)
 	return groups, nil
+}
+
+// hasBacklog reports whether any group is behind. g may be nil.
+func (g *Groups) hasBacklog() bool {
+	return g != nil && slices.ContainsFunc(g.Names, func(name string) bool { return len(g.Groups[name].Progress.backlogs) > 0 })
 }
 
 // addMembers fills in the members of the named groups.
