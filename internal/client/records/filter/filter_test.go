@@ -132,11 +132,31 @@ func TestTimesCompareAsTimes(t *testing.T) {
 		`value.at > "2026-05"`:                        true,
 		`value.at startsWith "2026-05-04"`:            true,
 		`value.id > "2026-05-04"`:                     true,
+		`value.at > "12:00:00Z"`:                      false,
+		`value.at <= "12:00:00Z"`:                     false,
+		`value.clock < timestamp`:                     false,
+		`timestamp < "2026-11-23T00:00:00.0005Z"`:     true,
+		`timestamp == "2026-11-23T00:00:00.0005Z"`:    false,
 		`value.at > 5`:                                false,
 	} {
 		if got := matches(t, expression, r); got != want {
 			t.Errorf("%s: got %t", expression, got)
 		}
+	}
+}
+
+func TestFormsOfOneInstantAreEqual(t *testing.T) {
+	t.Parallel()
+	for _, form := range []string{
+		"2026-01-01T14:00:00+02:00[Europe/Athens]", "2026-01-01T12:00Z[UTC]", "2026-01-01T14:00+0200", "2026-01-01T14:00+02",
+		"2026-01-01 12:00:00 UTC", "2026-01-01 12:00:00.000 +0000 UTC", "2026-01-01 14:00:00 +0200", "2026-01-01 14:00:00 +02:00",
+	} {
+		if !matches(t, `value == "2026-01-01T12:00:00Z"`, &filter.Record{Value: []byte(form)}) {
+			t.Errorf("%s is another time", form)
+		}
+	}
+	if matches(t, `value == "2026-01-01T12:00:00Z"`, &filter.Record{Value: []byte("2026-01-01 12:00:00 [main]")}) {
+		t.Error("a log line is a time")
 	}
 }
 
@@ -161,12 +181,16 @@ func TestCommonNamesNeedNoBrackets(t *testing.T) {
 func TestExpressionsAreToldFromText(t *testing.T) {
 	t.Parallel()
 	for _, input := range []string{
-		`key == "a"`, `headers.trace-id == "abc"`, `value.@type == "order"`, `value.größe == 2`, `headers["x y"] == "1"`, `value.paid`,
+		`key == "a"`, `headers.trace-id == "abc"`, `value.@type == "order"`, `value.größe == 2`, `headers["x y"] == "1"`, `!value.paid`,
 		`!(partition in [1,2])`, `has(value.error)`, `"some text" && partition == 1`, `not "text"`, `100 < value.total`, `"a" == key`,
 		// Mistakes.
 		`key ==`, `key = "a"`, `value.a/b == 1`, `value.first name == "Ada"`, `value contains error`, `value.a startswith "x"`, `total > 290`,
 		`vaule.total>5`, `Value.total = 5`, `status == paid`, `keys == 1`, `name contains "x"`, `partition in (1, 2)`, `100 < value.`,
 		`"a" && `, `size(value`, `partition not in [1]`, `key == “a”`,
+		// Other languages.
+		`NOT has(value.a)`, `NOT value.a == 1`, `"a" in value.tags`, `'a' NOT IN value`, `value not contains "x"`, `value is null`,
+		`key IS NOT NULL`, `key like "a%"`, `offset between 1 and 5`, `len(value) > 5`, `upper(key) == "A"`, `contains(value, "x")`,
+		`exists(value.a)`, `status = "ok"`, `amount = 5`, `status==ok`, `user.id in [1,2]`, `name LIKE 'a%'`, `.amount > 100`, `$.a == 1`,
 	} {
 		if !filter.IsExpression(input) {
 			t.Errorf("%s is taken for text", input)
@@ -176,6 +200,9 @@ func TestExpressionsAreToldFromText(t *testing.T) {
 		"", "order-4711", "key", "the key is lost", "value", "value in use", "has it", `{"id":5}`, `"id":5`, `"city": "Köln"`, `"quoted"`,
 		"topic of the day", "5 > 3", "42", "true", "not null", "(null)", "a=b", "dGVhcw==", `dGVhcw==","id"`, "<item>", "List<String>",
 		"Home > Garden", "ada@example.com", "keyboard.layout", "00 ff", "it's", "2026-05-04T12:00:00Z", "https://example.com/?key=1",
+		"value.serializer", "key.converter.schemas.enable", "level=error", `level=error msg="no key"`, `msg="lost"`, "retries=5", "a = b",
+		`<a href="x">`, `class="key"`, "user is null", "key is missing", "value is not valid", `topic "orders" not found`, "Not found",
+		"failed in 5 ms", "error in [main]", "timeout(5)", "get(keys)", `"paid" in full`, "https://example.com/?a=dGVhcw==&b=1",
 	} {
 		if filter.IsExpression(input) {
 			t.Errorf("%s is taken for an expression", input)

@@ -254,7 +254,9 @@ func (p *parser) parseTime(candidate, with operand, at token) (operand, error) {
 	}
 
 	if t, ok := asTime(&literal.value); ok && t.Year() > 0 {
-		literal.value = value{kind: numeric, num: number{whole: t.UnixMilli()}}
+		if t.Nanosecond()%1e6 == 0 { // a finer time is parsed again for each record
+			literal.value = value{kind: numeric, num: number{whole: t.UnixMilli()}}
+		}
 		return literal, nil
 	}
 

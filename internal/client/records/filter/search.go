@@ -16,6 +16,7 @@ import (
 type anywhereNode struct {
 	text, lower string
 	compact     string // lower without the space that the console displays after the name of a JSON field
+	spaced      string // lower with a space before that colon too, as Jackson writes it
 	ascii       bool   // of text, because the lower case of İ is an ASCII letter
 	binary      []byte // the bytes that text denotes if it has the form "00 ff"
 }
@@ -27,6 +28,7 @@ func Anywhere(text string) *Program { return &Program{newAnywhereNode(text)} }
 func newAnywhereNode(text string) *anywhereNode {
 	n := &anywhereNode{text: text, lower: strings.ToLower(text)}
 	n.compact = strings.ReplaceAll(n.lower, `": `, `":`)
+	n.spaced = strings.ReplaceAll(n.lower, `": `, `" : `)
 	n.ascii = !strings.ContainsFunc(text, func(c rune) bool { return c >= utf8.RuneSelf })
 	if pairs := strings.Fields(text); len(pairs) > 1 {
 		if b, err := hex.DecodeString(strings.Join(pairs, "")); err == nil && len(b) == len(pairs) {
@@ -75,11 +77,15 @@ func (n *anywhereNode) find(b []byte) (form []byte, index int) {
 }
 
 func (n *anywhereNode) index(b []byte) int {
-	i := n.indexFold(b, n.lower)
-	if i < 0 && len(n.compact) < len(n.lower) {
-		return n.indexFold(b, n.compact)
+	if i := n.indexFold(b, n.lower); i >= 0 || len(n.compact) == len(n.lower) {
+		return i
 	}
-	return i
+	if bytes.Contains(b, []byte(" : ")) {
+		if i := n.indexFold(b, n.spaced); i >= 0 {
+			return i
+		}
+	}
+	return n.indexFold(b, n.compact)
 }
 
 // unescape returns two forms of b. In plain, the JSON strings have no escapes. In displayed, they have only those that JSON requires,
@@ -98,8 +104,10 @@ func unescape(b []byte) (plain, displayed []byte) {
 			continue
 		}
 
+		// Half of a surrogate pair is an error, but is replaced with U+FFFD, and the rest of the string is decoded.
 		var err error
-		if text, err = jsontext.AppendUnquote(text[:0], b[start:s.i]); err == nil {
+		text, err = jsontext.AppendUnquote(text[:0], b[start:s.i])
+		if err == nil || jsontext.Value(b[start:s.i]).IsValid(jsontext.AllowInvalidUTF8(true)) {
 			plain = append(plain, b[copied:start+1]...)
 			plain = append(append(plain, text...), '"')
 			displayed, _ = jsontext.AppendQuote(append(displayed, b[copied:start]...), text) // text is valid UTF-8

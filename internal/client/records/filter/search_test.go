@@ -80,6 +80,10 @@ func TestSearchIgnoresEscapes(t *testing.T) {
 		{`'"city": "Köln"'`, `{"city": "K\u00f6ln"}`, true},
 		{`"Köln"`, `{"price": NaN, "city": "K\u00f6ln"}`, true},
 		{`"Köln"`, `INFO sent {"city":"K\u00f6ln"} and "\`, true},
+		{`"Köln"`, `{"city":"K\u00f6ln \ud83d"}`, true},
+		{`"Köln"`, `{"city":"\ud83d K\u00f6ln"}`, true},
+		{`'"city": "Bonn"'`, `{"city" : "Bonn"}`, true},
+		{`'"city": "Köln"'`, `{"city" : "K\u00f6ln"}`, true},
 		{`"İzmir"`, `İzmir`, true},
 		{`value contains "Köln"`, `{"city":"K\u00f6ln"}`, true},
 		{`value.address contains "Köln"`, `{"address":{"city":"K\u00f6ln"}}`, true},
@@ -98,6 +102,7 @@ func BenchmarkSearch(b *testing.B) {
 	for _, c := range []struct{ name, expression, value string }{
 		{"ascii", `"Kettle"`, plain},
 		{"accented", `"Köln"`, plain},
+		{"field", `'"city": "Lisbon"'`, plain},
 		{"contains", `value contains "kettle"`, plain},
 		{"equal", `value.city == "Lisbon"`, plain},
 		{"escapes", `"Kettle"`, strings.ReplaceAll(plain, "Bonn", `K\u00f6ln`)},

@@ -9,6 +9,7 @@ import (
 var timeLayouts = []string{
 	time.RFC3339, "2006-01-02T15:04:05", time.DateOnly, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05Z07",
 	"2006-01-02T15:04Z07:00", "2006-01-02T15:04", "15:04:05Z07:00", time.TimeOnly,
+	"2006-01-02T15:04Z0700", "2006-01-02T15:04Z07", "2006-01-02T15:04:05 Z0700", "2006-01-02T15:04:05 Z07:00",
 }
 
 // asTime returns v as a time. One without a zone is in UTC, and one without a date is in the year 0.
@@ -21,20 +22,23 @@ func asTime(v *value) (time.Time, bool) {
 	if len(v.text) < len(time.TimeOnly) || (v.text[7] != '-' && v.text[2] != ':') {
 		return time.Time{}, false
 	}
+
+	text := strings.Replace(strings.TrimSuffix(v.text, " UTC"), " ", "T", 1)
+	if strings.HasSuffix(text, "]") { // Java adds the name of the zone to the offset
+		text, _, _ = strings.Cut(text, "[")
+	}
 	for _, layout := range timeLayouts {
-		if t, err := time.Parse(layout, strings.Replace(v.text, " ", "T", 1)); err == nil {
+		if t, err := time.Parse(layout, text); err == nil {
 			return t, true
 		}
 	}
 	return time.Time{}, false
 }
 
-// compareTimes orders two values by their instants. It returns false unless both are times.
-func compareTimes(v, w *value) (int, bool) {
-	b, ok := asTime(w) // usually the literal
-	if !ok {
-		return 0, false
+// asTimes returns two values as times. ok is false unless both are times.
+func asTimes(v, w *value) (a, b time.Time, ok bool) {
+	if b, ok = asTime(w); ok { // usually the literal
+		a, ok = asTime(v)
 	}
-	a, ok := asTime(v)
-	return a.Compare(b), ok
+	return a, b, ok
 }

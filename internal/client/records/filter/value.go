@@ -70,8 +70,8 @@ func (v value) asNumber() (number, bool) {
 
 // equal reports whether two values are equal. A number equals a string that represents the same number.
 func (v value) equal(w value) bool {
-	if order, ok := compareTimes(&v, &w); ok {
-		return order == 0
+	if a, b, ok := asTimes(&v, &w); ok {
+		return a.Equal(b)
 	}
 
 	switch {
@@ -90,8 +90,8 @@ func (v value) equal(w value) bool {
 // compare orders times by instant, numbers by value and other strings lexicographically. It returns false if the values cannot be
 // ordered.
 func (v value) compare(w value) (int, bool) {
-	if order, ok := compareTimes(&v, &w); ok {
-		return order, true
+	if a, b, ok := asTimes(&v, &w); ok {
+		return a.Compare(b), (a.Year() == 0) == (b.Year() == 0) // a time of day is neither before nor after a date
 	}
 	if v.kind == numeric || w.kind == numeric {
 		a, ok := v.asNumber()
