@@ -229,13 +229,28 @@ func TestAddedClustersKeepTheirURLs(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "console.json")
 	w := newTestEnv(t, withState(file, "fake"))
-	for _, name := range []string{"東京", "大阪", "Prod"} {
+	for _, name := range []string{"EU", "eu!", "Prod"} {
 		get[jsontype.Done](w, "POST", clustersPath, view.NewCluster{Name: name, BootstrapServers: w.fake.ListenAddrs()})
 	}
-	get[jsontype.Done](w, "DELETE", clustersPath+"/cluster", nil)
+	get[jsontype.Done](w, "DELETE", clustersPath+"/eu", nil)
 	w.s.Close()
 
-	newTestEnv(t, withState(file, "prod")).expectIDs(map[string]string{"cluster-2": "大阪", "prod": "Prod", "prod-2": "prod"})
+	newTestEnv(t, withState(file, "prod")).expectIDs(map[string]string{"eu-2": "eu!", "prod": "Prod", "prod-2": "prod"})
+}
+
+func TestUnrelatedClusterDoesNotGetTheURLOfARemovedOne(t *testing.T) {
+	t.Parallel()
+	w := newTestEnv(t)
+	names := map[string]string{} // by ID
+	for _, name := range []string{"生产", "开发", "生产 1", "开发 1", strings.Repeat("生", 20) + "产", strings.Repeat("生", 20) + "发"} {
+		get[jsontype.Done](w, "POST", clustersPath, view.NewCluster{Name: name, BootstrapServers: w.fake.ListenAddrs()})
+		id := w.s.clusters.list()[1].ID
+		if earlier, reused := names[id]; reused {
+			t.Errorf("%s and %s both have the ID %s", earlier, name, id)
+		}
+		names[id] = name
+		get[jsontype.Done](w, "DELETE", clustersPath+"/"+id, nil)
+	}
 }
 
 func TestClustersStoredWithoutIDsKeepTheirURLs(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"net"
 	"net/http"
@@ -16,6 +17,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"unicode/utf8"
 
 	"golang.org/x/sync/singleflight"
 
@@ -394,7 +396,12 @@ func (cs *clusters) add(in view.NewCluster, owner string) (*cluster, error) {
 		return nil, &failure.Error{Status: 409, Code: failure.CodeInvalid, Field: "name", Message: "A cluster with this name already exists."}
 	}
 
+	// An ID keeps only the ASCII letters and digits of a name, so an unrelated cluster could get the URLs of a removed one.
 	saved := savedCluster{NewCluster: in, Owner: owner}
+	if utf8.RuneCountInString(in.Name) < len(in.Name) {
+		saved.ID = cs.idFor(fmt.Sprintf("%s %08x", wording.Clip(in.Name, 30), crc32.ChecksumIEEE([]byte(in.Name))))
+	}
+
 	cluster, err := cs.openAdded(&saved)
 	if err != nil {
 		return nil, err
