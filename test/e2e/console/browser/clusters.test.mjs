@@ -16,6 +16,10 @@ test("a read-only cluster is added with a pasted certificate, and removed", { ti
     await dialog.getByLabel("Bootstrap servers").fill(process.env.BOOTSTRAP);
     await dialog.getByText("Unsupported property ssl.truststore.location.").waitFor();
 
+    await dialog.getByLabel("Client properties").fill("security.protocol SSL");
+    await dialog.getByText("Write each property as name=value.").waitFor();
+    assert.ok(await dialog.getByRole("button", { name: "Add", exact: true }).isDisabled());
+
     const certificate = readFileSync(process.env.CA_FILE, "utf8");
     await dialog.getByLabel("Client properties").fill(`ssl.truststore.certificates=${certificate}\nsecurity.protocol=SSL`);
     await dialog.getByLabel("Read-only").check();
@@ -36,6 +40,7 @@ test("a read-only cluster is added with a pasted certificate, and removed", { ti
       await tab.bringToFront();
       await tab.getByRole("heading", { name: "Cluster not found" }).waitFor();
       assert.equal(await tab.getByRole("combobox", { name: "Cluster" }).inputValue(), "staging");
+      assert.equal(await tab.getByText("Stale data.").count(), 0);
     }
   }),
 );

@@ -26,9 +26,15 @@ test("each PEM text belongs to the property before it", () => {
 });
 
 test("other values keep their backslashes, and can be continued", () => {
-  assert.deepEqual(parseProperties('# a comment\nsasl.jaas.config=Module required \\\n  password="a\\nb=";\nmistyped'), {
+  assert.deepEqual(parseProperties('# a comment\nsasl.jaas.config=Module required \\\n  password="a\\nb=";\nempty='), {
     "sasl.jaas.config": 'Module required password="a\\nb=";',
-    mistyped: "",
+    empty: "",
   });
   assert.deepEqual(parseProperties(" \n"), {});
+});
+
+test("a line without an equals sign is an error", () => {
+  for (const text of ["security.protocol SSL", "a.b=c\nmistyped", `${certificate}\nsecurity.protocol: SSL`]) {
+    assert.equal(parseProperties(text), undefined, text);
+  }
 });

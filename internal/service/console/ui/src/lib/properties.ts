@@ -4,8 +4,9 @@ const pemKeys = [trusted, "ssl.keystore.certificate.chain", "ssl.keystore.key"];
 /**
  * Parses client properties, one key=value pair per line. As in Java, a backslash continues a line, but there are no other separators or
  * escapes. PEM text may also span lines as it does in its file. Without a key before it, it is a certificate to trust.
+ * Returns undefined if any other line has no "=".
  */
-export function parseProperties(text: string): Record<string, string> {
+export function parseProperties(text: string): Record<string, string> | undefined {
   const lines = text
     .split("\n")
     .map((line) => line.trim())
@@ -21,6 +22,7 @@ export function parseProperties(text: string): Record<string, string> {
       value = `${properties.get(key) ?? ""}\n${line}`; // the name of a property has a dot, and a line of PEM text has none
     } else {
       const [name = "", ...rest] = line.split("=");
+      if (rest.length === 0) return undefined;
       key = name.trim();
       value = rest.join("=");
     }

@@ -127,7 +127,7 @@ function AddCluster({ onClose }: { onClose: () => void }) {
       title="Add cluster"
       action="Add"
       onClose={onClose}
-      change={name && bootstrapServers.length > 0 ? { method: "POST", path: "/clusters", body } : undefined}
+      change={name && bootstrapServers.length > 0 && body.properties ? { method: "POST", path: "/clusters", body } : undefined}
     >
       {(dryRun) => (
         <>
@@ -137,7 +137,11 @@ function AddCluster({ onClose }: { onClose: () => void }) {
           <Field label="Bootstrap servers" hint="Comma-separated list of host:port pairs">
             <input className="input mono" placeholder="localhost:9092" value={servers} onChange={(e) => setServers(e.target.value)} />
           </Field>
-          <Field label="Client properties" hint="For secured clusters: Java client properties, with certificates and keys as PEM text">
+          <Field
+            label="Client properties"
+            hint="For secured clusters: Java client properties, with certificates and keys as PEM text"
+            error={body.properties ? undefined : "Write each property as name=value."}
+          >
             <textarea className="input" rows={3} value={properties} onChange={(e) => setProperties(e.target.value)} />
           </Field>
           <Field label="Schema registry URL" hint="Optional. Needed for Avro, Protobuf and JSON Schema records">

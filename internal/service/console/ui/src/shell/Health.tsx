@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import { Link, useLocation } from "wouter";
 import { useConnection, useLive, usePaused } from "../api/live.ts";
-import type { Overview } from "../api/types.ts";
+import type { ClusterList, Overview } from "../api/types.ts";
 import { to, useCluster } from "../lib/cluster.ts";
 import { plural, recent } from "../lib/format.ts";
 import { causes, displayedHealth, type Liveness, staleReason } from "../lib/health.ts";
@@ -15,7 +15,9 @@ export function useLiveness(): Liveness & { asOf?: number } {
   const connection = useConnection();
   const paused = usePaused();
   const { id } = useCluster();
-  const { data, error } = useLive<Overview>(id ? { kind: "overview", cluster: id } : undefined);
+  // The last known state of a cluster that has been removed is not stale data.
+  const removed = useLive<ClusterList>({ kind: "clusters" }).data?.clusters.every((c) => c.id !== id);
+  const { data, error } = useLive<Overview>(id && !removed ? { kind: "overview", cluster: id } : undefined);
   const disconnected = connection === "lost" || connection === "stalled";
   return { disconnected, paused, error: error?.message, verdict: data?.verdict, asOf: data?.verdict.staleSince ?? data?.asOf };
 }
