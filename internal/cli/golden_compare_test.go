@@ -37,6 +37,9 @@ func (r *replay) compare(t *testing.T, path string, s step, out output) {
 	if s.has("terse") {
 		got, want = untilFirstErrorLine(got), untilFirstErrorLine(want)
 	}
+	if s.has("warns") {
+		got, _, _ = strings.Cut(got, "WARN: Without --dry-run")
+	}
 	if s.has("unordered") {
 		got, want = sortedLines(got), sortedLines(want)
 	}

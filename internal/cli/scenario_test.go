@@ -35,6 +35,7 @@ import (
 //	unordered     sorts the lines first, because Kafka's tool prints them in hash order
 //	terse         Kafka's tool prints a Java exception after its first error line;
 //	              ours prints the help or nothing there
+//	warns         ours adds a warning on stderr that the real run would differ from this dry run
 //
 // Flags that change the recorded list of API versions to what is expected of brolga:
 //

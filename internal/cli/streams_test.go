@@ -42,6 +42,7 @@ func TestResetDeletesOnlyItsOwnTopicsAndOnlyAfterSuccess(t *testing.T) {
 		code         int
 		left         []string
 	}{
+		{reset + "--input-topics in,typo --dry-run", "no internal topics would be deleted", 1, all},
 		{reset + "--input-topics in,typo", "No internal topics were deleted", 1, all},
 		{
 			"kafka-streams-groups --reset-offsets --group orders --input-topic other --to-earliest --execute --delete-all-internal-topics",

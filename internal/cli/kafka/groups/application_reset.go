@@ -87,8 +87,12 @@ func (t *applicationReset) run(env *process.Env) (err error) {
 	if err := t.resetOffsets(); err != nil {
 		return err
 	}
-	if t.skippedTopics && !t.set.Has(t.dryRun) {
-		return illegalState("No internal topics were deleted, because some of the given topics do not exist.")
+	if t.skippedTopics {
+		if !t.set.Has(t.dryRun) {
+			return illegalState("No internal topics were deleted, because some of the given topics do not exist.")
+		}
+		// Standard output stays that of Kafka's tool, which would delete them.
+		env.Errln("WARN: Without --dry-run, no internal topics would be deleted, because some of the given topics do not exist.")
 	}
 	return t.deleteInternalTopics()
 }
