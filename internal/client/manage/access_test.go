@@ -65,6 +65,23 @@ func TestACLs(t *testing.T) {
 	}
 }
 
+func TestDryRunOfAUserChangeNeedsAlter(t *testing.T) {
+	t.Parallel()
+	describe := kfake.ACL{
+		Resource: kmsg.ACLResourceTypeCluster, Name: "kafka-cluster", Pattern: kmsg.ACLResourcePatternTypeLiteral,
+		Operation: kmsg.ACLOperationDescribe, Allow: true,
+	}
+	f := start(t, []kgo.Opt{login("ada")}, kfake.NumBrokers(1), kfake.EnableSASL(), kfake.EnableACLs(),
+		kfake.Superuser("SCRAM-SHA-256", "root", "pw"), kfake.User("SCRAM-SHA-256", "ada", "pw", describe))
+	f.check(errorOf(f.operation().ListUsers()))
+
+	for _, op := range []*manage.Operation{f.operation(), f.dryRun()} {
+		f.rejected(errorOf(op.CreateUser(manage.NewPassword{Name: "eve", Password: "pw"})), 403, "CLUSTER_AUTHORIZATION_FAILED")
+		f.rejected(errorOf(op.SetPassword(manage.NewPassword{Name: "root", Password: "pw"})), 403, "CLUSTER_AUTHORIZATION_FAILED")
+		f.rejected(errorOf(op.DeleteCredentials("root")), 403, "CLUSTER_AUTHORIZATION_FAILED")
+	}
+}
+
 func TestOnlyEnabledScramMechanismsAreOffered(t *testing.T) {
 	t.Parallel()
 	f := newSecured(t)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
@@ -152,6 +153,10 @@ func (op *Operation) storePassword(req NewPassword, create bool) (jsontype.Done,
 		return jsontype.Done{}, failure.NotFound("User not found: " + req.Name + ".")
 	}
 
+	if err := op.predictAlterDenial(); err != nil {
+		return jsontype.Done{}, err
+	}
+
 	command := manager.BrolgaCommand("user", action).On(req.Name)
 	mechanisms := slices.Sorted(maps.Keys(iterations))
 	if added != 0 && iterations[added] == 0 {
@@ -229,7 +234,7 @@ func (op *Operation) DeleteCredentials(name string) (jsontype.Done, error) {
 	if op.DryRun {
 		risks, err := manager.Resources().UserDeletionRisks(op, name, mechanisms...)
 		done.Risks = RiskSentences(risks...)
-		return done, err
+		return done, cmp.Or(op.predictAlterDenial(), err)
 	}
 
 	for _, m := range mechanisms {
@@ -239,6 +244,14 @@ func (op *Operation) DeleteCredentials(name string) (jsontype.Done, error) {
 	}
 	op.LogChange(history.Event{Sentence: fmt.Sprintf("User %s was deleted.", name)})
 	return done, nil
+}
+
+// predictAlterDenial fails a dry run if the user lacks ALTER on the cluster. Kafka cannot validate a change of credentials.
+func (op *Operation) predictAlterDenial() error {
+	if op.DryRun && op.Manager.AuthorizedOperations(op, auth.Cluster, "").Denies(auth.Alter) {
+		return kerr.ClusterAuthorizationFailed
+	}
+	return nil
 }
 
 // scramMechanism returns the number of a mechanism in the protocol, or 0.
