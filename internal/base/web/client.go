@@ -2,55 +2,91 @@ package web
 
 import (
 	"cmp"
-	"fmt"
-	"io"
+	"errors"
 	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
 )
 
-// LimitedTransport limits the response bodies of another system. Reading one that is too large fails, so a part is never mistaken
-// for the whole. Error responses are limited too.
-type LimitedTransport struct {
-	// Next is http.DefaultTransport if nil.
-	Next http.RoundTripper
-	// MaxBytes limits a body after decompression. A body may also have only one JSON value for every 16 of these bytes, because a
-	// decoded value can be much larger than its text. A successful response to a request for a range is not limited.
-	MaxBytes int64
-	// System names the server in the error, and Advice says what to do.
-	System, Advice string
+const (
+	maxRedirects = 10
+	// maxRetryAfter keeps a mistaken response from silencing a client until it restarts.
+	maxRetryAfter = 15 * time.Minute
+	// maxRetryTime limits the retries of a request that has no deadline.
+	maxRetryTime = time.Minute
+	// maxBlindRetries applies to a 429 that asks for no pause. Their pauses add up to three seconds, which outlasts a quota per
+	// second, but does not hide a lockout for long.
+	maxBlindRetries = 5
+)
+
+// NewClient returns a client that retries after status 429. next may be nil. timeout limits a request with its retries, unless it is 0.
+// redirects is FollowReads or RefuseRedirects.
+func NewClient(next http.RoundTripper, timeout time.Duration, redirects func(*http.Request, []*http.Request) error) *http.Client {
+	return &http.Client{Transport: retryingTransport{cmp.Or(next, http.DefaultTransport)}, Timeout: timeout, CheckRedirect: redirects}
 }
 
-// RoundTrip implements http.RoundTripper.
-func (t LimitedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
-	resp, err := cmp.Or(t.Next, http.DefaultTransport).RoundTrip(req)
-	if err != nil {
-		return resp, err
-	}
+// RefuseRedirects passes a redirect to the caller as the response.
+func RefuseRedirects(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 
-	successfulRange := req.Header.Get("Range") != "" && resp.StatusCode < http.StatusMultipleChoices
-	if !successfulRange {
-		resp.Body = &limitedBody{ReadCloser: resp.Body, limit: t}
+// FollowReads follows the redirects of GET and HEAD, and fails other requests. After status 301, 302 or 303, package http would turn
+// them into a GET, whose success would be taken for that of the change.
+func FollowReads(_ *http.Request, via []*http.Request) error {
+	if method := via[0].Method; method != http.MethodGet && method != http.MethodHead {
+		return errors.New("the response is a redirect, which is not followed for " + method + "; configure the final URL")
 	}
-	return resp, nil
+	if len(via) >= maxRedirects {
+		return errors.New("too many redirects")
+	}
+	return nil
 }
 
-// limitedBody is a response body that fails once it has exceeded a limit of its transport.
-type limitedBody struct {
-	io.ReadCloser
-	limit         LimitedTransport
-	json          jsonCounter
-	bytes, values int64 // read so far
+// retryingTransport sends a request again after status 429, which means that the server has not processed it.
+type retryingTransport struct{ next http.RoundTripper }
+
+// RoundTrip implements http.RoundTripper. If the next attempt would be too late, it returns the 429 at once, which says more than a
+// timeout.
+func (t retryingTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	ctx := req.Context()
+	deadline, ok := ctx.Deadline() // includes the client's timeout
+	if !ok {
+		deadline = time.Now().Add(maxRetryTime)
+	}
+	repeatable := req.GetBody != nil || req.Body == nil || req.Body == http.NoBody
+	backoff := sched.Backoff{Min: 100 * time.Millisecond, Max: 2 * time.Second}
+
+	for retries := 0; ; retries++ {
+		resp, err := t.next.RoundTrip(req)
+		if err != nil || resp.StatusCode != http.StatusTooManyRequests || !repeatable {
+			return resp, err
+		}
+
+		asked := RetryAfter(resp)
+		pause := max(asked, backoff.Next())
+		if pause >= time.Until(deadline) || (asked <= 0 && retries >= maxBlindRetries) {
+			return resp, nil
+		}
+
+		resp.Body.Close()
+		if err := sched.Sleep(ctx, pause); err != nil {
+			return nil, err
+		}
+		if req.GetBody != nil {
+			req = req.Clone(ctx)
+			if req.Body, err = req.GetBody(); err != nil {
+				return nil, err
+			}
+		}
+	}
 }
 
-// Read implements io.Reader.
-func (b *limitedBody) Read(p []byte) (int, error) {
-	n, err := b.ReadCloser.Read(p)
-	b.bytes += int64(n)
-	b.values += int64(b.json.count(p[:n]))
-
-	maxBytes, maxValues := b.limit.MaxBytes, b.limit.MaxBytes/16
-	if b.bytes > maxBytes || b.values > maxValues {
-		return 0, fmt.Errorf("the response of %s exceeds the limit of %d bytes or %d values; %s",
-			b.limit.System, maxBytes, maxValues, b.limit.Advice)
+// RetryAfter returns the pause that a response asks for, as seconds or as a date, up to 15 minutes. It is not positive if there is none.
+func RetryAfter(resp *http.Response) time.Duration {
+	text := resp.Header.Get("Retry-After")
+	if date, err := http.ParseTime(text); err == nil {
+		return min(time.Until(date), maxRetryAfter)
 	}
-	return n, err
+	seconds, _ := strconv.ParseUint(text, 10, 32) // 0 if it is invalid, and the largest number if it is out of range
+	return min(time.Duration(seconds)*time.Second, maxRetryAfter)
 }

@@ -3,5 +3,8 @@
 //
 // Whether a listener uses TLS is decided once, when its [Address] is parsed. [Listen] applies TLS, the timeouts and the limits on
 // connections and on the memory of unauthenticated requests, and never serves an https address without TLS. The servers speak
-// HTTP/1.1, to which HTTP/2 clients fall back. [LimitedTransport] bounds what HTTP clients read from other systems.
+// HTTP/1.1, to which HTTP/2 clients fall back.
+//
+// The clients of other systems come from [NewClient], so that they treat redirects and status 429 alike. [LimitedTransport] bounds what
+// they read.
 package web

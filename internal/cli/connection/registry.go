@@ -113,6 +113,8 @@ func ExplainRegistryError(err error) error {
 		switch {
 		case e.StatusCode == http.StatusUnauthorized:
 			return fmt.Errorf("%w; set basic.auth.user.info to user:password", err)
+		case e.ErrorCode == 0 && e.StatusCode == http.StatusTooManyRequests:
+			return fmt.Errorf("%s %s returned HTTP status 429; try again when the registry's rate limit allows it", e.Method, e.URL)
 		case e.ErrorCode == 0:
 			return fmt.Errorf("%s %s returned HTTP status %d; check that the URL is that of a schema registry", e.Method, e.URL, e.StatusCode)
 		}

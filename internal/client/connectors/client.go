@@ -147,7 +147,7 @@ const (
 	validationTimeout = time.Minute
 )
 
-// do sends a request and decodes the JSON response into result, unless that is nil. A status of 400 or more is returned as an *Error.
+// do sends a request and decodes the JSON response into result, unless that is nil. A status of 300 or more is returned as an *Error.
 func (c Cluster) do(ctx context.Context, request Request, result any) (err error) {
 	limit := timeout
 	var body []byte
@@ -174,10 +174,10 @@ func (c Cluster) do(ctx context.Context, request Request, result any) (err error
 	}
 
 	// SetMemoryLimit with a negative argument only returns the current limit.
-	client := http.Client{Transport: web.LimitedTransport{
+	client := web.NewClient(web.LimitedTransport{
 		Next: c.Transport, MaxBytes: min(64<<20, debug.SetMemoryLimit(-1)/32), System: "Kafka Connect",
 		Advice: "check its URL, or raise the console's memory limit, which allows up to 64 MiB",
-	}}
+	}, 0, web.FollowReads)
 	resp, err := client.Do(req)
 	if err != nil {
 		return err
@@ -189,7 +189,7 @@ func (c Cluster) do(ctx context.Context, request Request, result any) (err error
 		return err
 	}
 
-	if resp.StatusCode >= http.StatusBadRequest {
+	if resp.StatusCode >= http.StatusMultipleChoices {
 		var errorBody struct {
 			Message string `json:"message"`
 		}

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"golang.org/x/net/dns/dnsmessage"
+
+	"github.com/brolga-io/brolga/internal/base/web"
 )
 
 const (
@@ -142,12 +144,12 @@ func (h dockerHost) published(port string) (string, error) {
 		return "", nil
 	}
 
-	client := http.Client{Timeout: engineTimeout, Transport: &http.Transport{
+	client := web.NewClient(&http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "unix", h.socket)
 		},
-	}}
+	}, engineTimeout, web.FollowReads)
 	// Docker's default host name for a container is the start of its ID.
 	resp, err := client.Get("http://engine/containers/" + h.hostname + "/json")
 	if err != nil {

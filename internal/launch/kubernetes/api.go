@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/launch/container"
 )
 
@@ -42,7 +43,7 @@ func newAPIClient(env container.Environ, dir string) (*apiClient, error) {
 		return nil, fmt.Errorf("the service account token is not mounted: %w", err)
 	}
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true}
-	return &apiClient{base: "https://" + net.JoinHostPort(host, port), dir: dir, http: &http.Client{Transport: transport}}, nil
+	return &apiClient{base: "https://" + net.JoinHostPort(host, port), dir: dir, http: web.NewClient(transport, 0, web.FollowReads)}, nil
 }
 
 // get decodes the object at path. It reads the token each time, because Kubernetes rotates it.

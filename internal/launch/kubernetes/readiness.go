@@ -28,7 +28,7 @@ type readiness struct {
 
 func newReadiness(nodeURL string) *readiness {
 	const timeout = 3 * time.Second
-	r := &readiness{nodeURL: nodeURL, http: &http.Client{Transport: &http.Transport{MaxConnsPerHost: 1}, Timeout: timeout}}
+	r := &readiness{nodeURL: nodeURL, http: web.NewClient(&http.Transport{MaxConnsPerHost: 1}, timeout, web.FollowReads)}
 	r.set(errors.New("the node is starting"))
 	return r
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -159,7 +160,7 @@ func serviceAddress(env *process.Env, prefix, defaultPort string) string {
 // nothing sensitive.
 //
 //nolint:gosec // see above
-var healthClient = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
+var healthClient = web.NewClient(&http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}, 0, web.FollowReads)
 
 // errNoProbe is the result for the metrics listener of a standalone service.
 var errNoProbe = errors.New("it has no /readyz")

@@ -38,7 +38,7 @@ type Samples map[string]float64
 
 // metricsSource reads the metrics of a cluster's brokers.
 type metricsSource struct {
-	http http.Client
+	http *http.Client
 	mu   sync.Mutex
 	urls map[int32]string // by broker ID; "" if the broker has no metrics listener
 	// allUntil is the Unix time in nanoseconds until which all metrics are scraped. With 10,000 partitions, that costs
@@ -53,14 +53,8 @@ func newMetricsSource(dialTLS connpool.DialFunc) *metricsSource {
 		IdleConnTimeout:     2 * time.Minute,
 		MaxIdleConnsPerHost: 1,
 	}
-	return &metricsSource{
-		urls: map[int32]string{},
-		http: http.Client{
-			Timeout:       scrapeTimeout,
-			Transport:     web.LimitedTransport{MaxBytes: 32 << 20, System: "the metrics endpoint", Advice: "check its URL", Next: transport},
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		},
-	}
+	limited := web.LimitedTransport{MaxBytes: 32 << 20, System: "the metrics endpoint", Advice: "check its URL", Next: transport}
+	return &metricsSource{urls: map[int32]string{}, http: web.NewClient(limited, scrapeTimeout, web.RefuseRedirects)}
 }
 
 const scrapeTimeout = 3 * time.Second

@@ -29,7 +29,7 @@ type Options struct {
 	TLS *auth.TLS
 	// Transport, if not nil, sends the requests and is responsible for TLS.
 	Transport http.RoundTripper
-	// Timeout limits a request to one server.
+	// Timeout limits a request to one server, including its retries after status 429.
 	Timeout time.Duration
 	// UserAgent defaults to brolga.
 	UserAgent string
@@ -64,7 +64,7 @@ func New(options Options) (*Client, error) {
 	transport := Limit(options.Transport, min(256<<20, debug.SetMemoryLimit(-1)/16)) // the tools list all schemas
 	opts := []sr.ClientOpt{
 		sr.URLs(urls...), sr.UserAgent(cmp.Or(options.UserAgent, "brolga")), sr.BearerToken(options.BearerToken),
-		sr.HTTPClient(&http.Client{Transport: transport, Timeout: options.Timeout}), sr.PreReq(setCacheControl),
+		sr.HTTPClient(web.NewClient(transport, options.Timeout, web.FollowReads)), sr.PreReq(setCacheControl),
 	}
 	if options.Login != nil {
 		password, _ := options.Login.Password()

@@ -3,6 +3,7 @@ package oauth
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -15,7 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/web"
 )
 
-// Client is an HTTP client for an identity provider.
+// Client is an HTTP client for an identity provider. It does not retry, because Keys and Tokens do.
 type Client struct{ http http.Client }
 
 const defaultTimeout = 10 * time.Second
@@ -47,14 +48,23 @@ func NewClient(connect, read time.Duration, conf *tls.Config) *Client {
 			DisableKeepAlives:     true, // requests are minutes apart
 		}),
 		// A redirect could lead to an address that was not configured.
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		CheckRedirect: web.RefuseRedirects,
 	}}
 }
 
 // statusError is an HTTP response with a status other than 200.
 type statusError struct {
-	code int
-	text string
+	code       int
+	text       string
+	retryAfter time.Duration
+}
+
+// retryAfter returns the pause that the provider has asked for with an error, if any.
+func retryAfter(err error) time.Duration {
+	if status, ok := errors.AsType[*statusError](err); ok {
+		return status.retryAfter
+	}
+	return 0
 }
 
 func (e *statusError) Error() string {
@@ -87,7 +97,7 @@ func (c *Client) do(req *http.Request) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case resp.StatusCode != http.StatusOK:
-		return nil, &statusError{code: resp.StatusCode, text: oauthError(body)}
+		return nil, &statusError{code: resp.StatusCode, text: oauthError(body), retryAfter: web.RetryAfter(resp)}
 	}
 	return body, nil
 }

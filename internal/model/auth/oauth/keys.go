@@ -88,7 +88,7 @@ func (k *Keys) run(ctx context.Context, fetchErr error) {
 		refreshNow := k.refreshNow
 		if fetchErr != nil {
 			k.cfg.Log.Warn("Failed to fetch the identity provider's keys; retrying", "url", k.cfg.Name, "err", fetchErr)
-			wait = backoff.Next()
+			wait = max(backoff.Next(), retryAfter(fetchErr))
 			refreshNow = nil // an unknown key ID does not shorten the backoff
 		} else {
 			backoff.Reset()

@@ -66,7 +66,7 @@ func (t *Tokens) Token(ctx context.Context) (string, error) {
 		t.failure = t.renew(ctx)
 		// A canceled request says nothing about the provider, so the next caller may try at once.
 		if t.failure != nil && !errors.Is(ctx.Err(), context.Canceled) {
-			t.renewAt = t.cfg.Now().Add(failurePause)
+			t.renewAt = t.cfg.Now().Add(max(failurePause, retryAfter(t.failure)))
 		}
 	}
 
@@ -118,11 +118,16 @@ func (t *Tokens) retrieve(ctx context.Context, retry bool) (string, error) {
 	for {
 		token, err := t.request(ctx)
 		var status *statusError
-		rejected := errors.As(err, &status) && status.code < 500 && status.code != http.StatusRequestTimeout
+		rejected := errors.As(err, &status) && status.code < 500 &&
+			status.code != http.StatusRequestTimeout && status.code != http.StatusTooManyRequests
 		if err == nil || rejected {
 			return token, err
 		}
-		if !retry || sched.Sleep(ctx, backoff.Next()) != nil {
+
+		pause := max(backoff.Next(), retryAfter(err))
+		deadline, ok := ctx.Deadline()
+		tooLate := ok && pause >= time.Until(deadline)
+		if !retry || tooLate || sched.Sleep(ctx, pause) != nil {
 			return "", err
 		}
 	}

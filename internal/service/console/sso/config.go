@@ -101,10 +101,7 @@ func (c Config) httpClient() (*http.Client, error) {
 		}
 	}
 
-	return &http.Client{
-		Timeout:   requestTimeout,
-		Transport: oauth.Limit(&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: secure, DisableKeepAlives: true}),
-		// A redirect could send the client secret to another host.
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}, nil
+	transport := oauth.Limit(&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: secure, DisableKeepAlives: true})
+	// A redirect could send the client secret to another host.
+	return web.NewClient(transport, requestTimeout, web.RefuseRedirects), nil
 }

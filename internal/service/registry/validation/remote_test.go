@@ -68,6 +68,7 @@ func TestErrorForOneSchemaDoesNotFailOtherTopics(t *testing.T) {
 					conn, _, _ := http.NewResponseController(w).Hijack()
 					conn.Close()
 				default:
+					w.Header().Set("Retry-After", "600") // too long to wait for
 					w.WriteHeader(status)
 					fmt.Fprint(w, `{"schema":"{"}`)
 				}
