@@ -56,8 +56,7 @@ func newRESTClient(o RESTOptions) (*restClient, error) {
 	}
 
 	// A redirect can turn a commit into a GET, whose success would be taken for that of the commit.
-	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	return &restClient{o: o, http: &http.Client{Timeout: restTimeout, CheckRedirect: stay}}, nil
+	return &restClient{o: o, http: web.NewClient(nil, restTimeout, web.RefuseRedirects)}, nil
 }
 
 // responseError is a catalog's rejection of a request.
