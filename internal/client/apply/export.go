@@ -59,8 +59,8 @@ func (e *exporter) exportSchemas(ctx context.Context) error {
 		return errNoRegistry
 	}
 
-	var subjects []string
-	if err := e.target.Registry.Do(ctx, http.MethodGet, "/subjects", nil, &subjects); err != nil {
+	subjects, err := e.target.Registry.Subjects(ctx)
+	if err != nil {
 		return err
 	}
 	slices.Sort(subjects)
@@ -195,8 +195,7 @@ func (v schemaVersions) fetch(ctx context.Context, registry *schemaclient.Client
 
 // fetchLater adds the versions after a referenced one, because each may be compatible only with its predecessor.
 func (v schemaVersions) fetchLater(ctx context.Context, registry *schemaclient.Client, subject string, after int) error {
-	var versions []int
-	err := registry.Do(ctx, http.MethodGet, schemaclient.SubjectPath(subject)+"/versions", nil, &versions)
+	versions, err := registry.SubjectVersions(ctx, subject)
 	for _, version := range versions {
 		if err == nil && version > after && v[subject][version] == nil {
 			_, err = v.fetch(ctx, registry, subject, version)

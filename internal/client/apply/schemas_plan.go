@@ -99,11 +99,11 @@ func (s schemaPlanner) subject(ctx context.Context, name string) (*subjectState,
 		return state, nil
 	}
 
-	state := &subjectState{}
-	err := s.registry.Do(ctx, http.MethodGet, schemaclient.SubjectPath(name)+"/versions", nil, &state.versions)
+	versions, err := s.registry.SubjectVersions(ctx, name)
 	if err != nil && !schemaclient.IsNotFound(err) {
 		return nil, err
 	}
+	state := &subjectState{versions: versions}
 	state.level, err = s.target.setting(ctx, "config", name)
 	if err != nil {
 		return nil, err

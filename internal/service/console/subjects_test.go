@@ -89,7 +89,7 @@ func TestSubjectListFetchesOnlyItsPage(t *testing.T) {
 	} else if page.Subjects[1].Topic != "" {
 		t.Errorf("the second subject's topic is %q, want none", page.Subjects[1].Topic)
 	}
-	if n := r.requests.Load(); n > 3+3*3 {
+	if n := r.requests.Load(); n > 4+3*4 { // each list takes a second request, which finds no further page
 		t.Errorf("a page of 3 subjects took %d requests", n)
 	}
 	if got := subjectNames(get[view.TopicSubjects](w, "GET", "topics/t2012/subjects", nil).Subjects); got != "t2012-value" {

@@ -108,8 +108,8 @@ func (s *subjects) listedDefinition(ctx context.Context, id schema.ID) (found sc
 // listedDefinitionIn is listedDefinition for a numeric ID in the context that scope selects, which is a subject or a context.
 func (s *subjects) listedDefinitionIn(ctx context.Context, id schema.ID, scope string) (found schemaclient.Definition, err error) {
 	path := "/schemas/ids/" + id.String()
-	var uses []struct{ Subject string }
-	if err := s.Do(sr.WithParams(ctx, sr.Subject(scope), sr.ShowDeleted), http.MethodGet, path+"/versions", nil, &uses); err != nil {
+	uses, err := schemaclient.List[sr.SubjectVersion](ctx, s.Client, path+"/versions", sr.Subject(scope), sr.ShowDeleted)
+	if err != nil {
 		return found, err
 	}
 

@@ -328,7 +328,8 @@ func (r *Registry) usageOf(ctx context.Context, key lookupKey) usage {
 	}
 
 	// The subject parameter selects the context of the ID.
-	if r.Get(ctx, fmt.Sprintf("/schemas/ids/%d/versions", result.number), &result.versions, sr.ShowDeleted, sr.Subject(prefix)) != nil {
+	var err error
+	if result.versions, err = r.VersionsByID(ctx, result.number, sr.ShowDeleted, sr.Subject(prefix)); err != nil {
 		return result
 	}
 

@@ -223,6 +223,11 @@ func (r *Registry) Definition(ctx context.Context, subject string, version int) 
 	return r.Client.Version(sr.WithParams(ctx, sr.ShowDeleted), subject, version)
 }
 
+// VersionsByID returns the versions that have a schema.
+func (r *Registry) VersionsByID(ctx context.Context, id int, params ...sr.Param) ([]SubjectVersion, error) {
+	return schemaclient.List[SubjectVersion](ctx, r.Client, fmt.Sprintf("/schemas/ids/%d/versions", id), params...)
+}
+
 // ResolveSubject returns the name of a subject, which differs if it is an alias, or "" if it has no version that is not deleted.
 func (r *Registry) ResolveSubject(ctx context.Context, subject string) (string, error) {
 	d, err := r.Definition(ctx, subject, 0)

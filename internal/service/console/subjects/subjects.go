@@ -3,7 +3,6 @@ package subjects
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -104,8 +103,8 @@ func (r Admin) Subjects(ctx context.Context, deleted bool) ([]string, error) {
 		params = append(params, sr.ShowDeleted)
 	}
 
-	var names []string
-	if err := r.Get(ctx, "/subjects", &names, params...); err != nil {
+	names, err := r.Client.Subjects(sr.WithParams(ctx, params...))
+	if err != nil {
 		f, _ := failure.Explain(codec.Explain(err))
 		if f.Field != "" { // the response could not be decoded
 			return nil, failure.Invalid("", "The server's response is not a list of subjects. Check the URL of the schema registry.")
@@ -134,10 +133,9 @@ func (r Admin) Rows(ctx context.Context, names []string, global view.Compatibili
 // otherwise the others. After an error, the row has the name and whatever else has been read.
 func (r Admin) row(ctx context.Context, name string, global view.Compatibility) (row view.SubjectRow, versions []int, err error) {
 	row.Name = name
-	path := schemaclient.SubjectPath(name) + "/versions"
-	if err = r.Get(ctx, path, &versions); schemaclient.IsNotFound(err) {
+	if versions, err = r.Client.SubjectVersions(ctx, name); schemaclient.IsNotFound(err) {
 		row.Deleted = true
-		err = r.Get(ctx, path, &versions, sr.ShowDeleted)
+		versions, err = r.Client.SubjectVersions(sr.WithParams(ctx, sr.ShowDeleted), name)
 	}
 	if err != nil || len(versions) == 0 {
 		return view.SubjectRow{Name: name}, nil, cmp.Or(err, failure.NotFound("Subject not found."))
@@ -174,8 +172,8 @@ func (r Admin) Subject(ctx context.Context, name string) (view.Subject, error) {
 		return result, codec.Explain(err)
 	}
 
-	var all []int
-	if err := r.Get(ctx, schemaclient.SubjectPath(name)+"/versions", &all, sr.ShowDeleted); err != nil {
+	all, err := r.Client.SubjectVersions(sr.WithParams(ctx, sr.ShowDeleted), name)
+	if err != nil {
 		return result, codec.Explain(err)
 	}
 
@@ -239,8 +237,8 @@ func unlessNull(text []byte) string {
 // referencedBy returns the versions of up to maxReferencing schemas that reference a version. If some of them cannot be looked up, it
 // returns the others together with the first error.
 func (r Admin) referencedBy(ctx context.Context, subject string, version int) ([]codec.SubjectVersion, error) {
-	var ids []int
-	if err := r.Get(ctx, versionPath(subject, version)+"/referencedby", &ids); err != nil {
+	ids, err := schemaclient.List[int](ctx, r.Client, versionPath(subject, version)+"/referencedby")
+	if err != nil {
 		return nil, err
 	}
 	ids = ids[:min(len(ids), maxReferencing)]
@@ -248,7 +246,7 @@ func (r Admin) referencedBy(ctx context.Context, subject string, version int) ([
 	prefix, _ := schemaclient.SplitContext(subject)
 	found, errs := make([][]codec.SubjectVersion, len(ids)), make([]error, len(ids))
 	forEach(len(ids), func(i int) {
-		errs[i] = r.Get(ctx, fmt.Sprintf("/schemas/ids/%d/versions", ids[i]), &found[i], sr.Subject(prefix))
+		found[i], errs[i] = r.VersionsByID(ctx, ids[i], sr.Subject(prefix))
 	})
 
 	all := slices.Concat(found...)

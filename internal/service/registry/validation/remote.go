@@ -103,7 +103,7 @@ func (r *remote) lookup(ctx context.Context, id schema.ID, subject func(*schema.
 	}
 
 	// This request comes first because the client would cache the absence of a schema that is about to be registered.
-	subjects, err := r.client.SubjectsByID(ctx, number)
+	subjects, err := schemaclient.List[string](ctx, r.client, fmt.Sprintf("/schemas/ids/%d/subjects", number))
 	if err != nil {
 		return nil, err
 	}
