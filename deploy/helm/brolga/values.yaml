@@ -117,7 +117,8 @@ standaloneServices: null
 # To reach the console or the schema registry through an Ingress, add its host to console.allowed.hosts under config.
 console:
   enabled: true
-  # A Secret with the key "url": the webhook to which the console posts critical findings and warnings.
+  # A Secret with the key "url": the webhook to which the console posts critical findings and warnings. Its host selects the format,
+  # unless console.webhook.format is set under config.
   webhookSecret: ""
   # The remaining settings apply to the Deployment. Its volume holds the history, saved searches and added clusters.
   persistence:

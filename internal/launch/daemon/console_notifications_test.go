@@ -136,6 +136,22 @@ func TestStandaloneConsoleNotifies(t *testing.T) {
 	awaitText(t, bodies.String, `"cluster":"prod","clusterId":"`)
 }
 
+func TestWebhookFormatOverridesTheHost(t *testing.T) {
+	t.Parallel()
+	url, bodies := startReceiver(t, http.StatusOK)
+	connect := startFailedConnector(t)
+	n := start(t, t.TempDir(), withConsole, "console.webhook.url="+url, "console.webhook.format=discord", "console.connect.urls="+connect)
+	defer n.stop()
+	awaitText(t, bodies.String, `{"content":"`)
+
+	console := must(tryStandalone(t, services.Console(), config.Properties{
+		"bootstrap.servers": n.address(), "listeners": "http://127.0.0.1:0", "state.file": "",
+		"webhook.url": url, "KAFKA_CONSOLE_WEBHOOK_FORMAT": "teams", "connect.urls": connect,
+	}, io.Discard))(t)
+	defer console.Close()
+	awaitText(t, bodies.String, `"type":"AdaptiveCard"`)
+}
+
 func TestWebhookThatCouldNotWorkIsRejected(t *testing.T) {
 	t.Parallel()
 	const webhook = "console.webhook.url=http://localhost/SECRET"

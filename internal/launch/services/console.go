@@ -27,6 +27,7 @@ const (
 	consoleRegistryKey = "console.schema.registry.url"
 	connectKey         = "console.connect.urls"
 	webhookKey         = "console.webhook.url"
+	webhookFormatKey   = "console.webhook.format"
 	protobufKey        = "console.protobuf.types"
 	userClaimKey       = "sasl.oauthbearer.sub.claim.name"
 	lagWarningKey      = "group.lag.warning.ms"
@@ -104,7 +105,7 @@ func Console() *host.Service {
 func consoleDefs() []config.Def {
 	// These keys of a broker can also be given without the prefix, as for the other services, and as the broker's variables.
 	defs := host.BrokerDefs(host.AuditKey, "console.allowed.hosts", "console.oidc.*", "console.read.only", consoleUsersKey,
-		connectKey, protobufKey, consoleRegistryKey, webhookKey)
+		connectKey, protobufKey, consoleRegistryKey, webhookKey, webhookFormatKey)
 	for i, def := range defs {
 		variable := "KAFKA_" + strings.ToUpper(strings.ReplaceAll(def.Name, ".", "_"))
 		defs[i].Synonyms = []string{strings.TrimPrefix(def.Name, "console."), variable}
@@ -224,7 +225,8 @@ func addClusterServices(cluster *console.ClusterOptions, settings host.Settings)
 
 // addNotifier makes the console post the findings of a cluster to its webhook, if it has one.
 func addNotifier(cluster *console.ClusterOptions, settings host.Settings) (err error) {
-	if cluster.Notifier, err = notify.New(settings.String(webhookKey), cluster.Name, cluster.HostBroker); err != nil {
+	cluster.Notifier, err = notify.New(settings.String(webhookKey), settings.String(webhookFormatKey), cluster.Name, cluster.HostBroker)
+	if err != nil {
 		return settings.Invalid(webhookKey, err)
 	}
 	return nil

@@ -162,7 +162,7 @@ func TestMirrorCredentialsReachOnlyBrokers(t *testing.T) {
 }
 
 func TestWebhookReachesOnlyTheConsole(t *testing.T) {
-	const hook = `"console": {"webhookSecret": "hook"}, "schemaRegistry": {"enabled": true}`
+	const hook = `"console": {"webhookSecret": "hook"}, "schemaRegistry": {"enabled": true}, "config": {"console.webhook.format": "teams"}`
 	for layout, want := range map[string]string{
 		`"replicas": 1`: "StatefulSet metadata: name: brolga ",
 		`"replicas": 3`: "Deployment metadata: name: brolga-console ",
@@ -178,6 +178,8 @@ func TestWebhookReachesOnlyTheConsole(t *testing.T) {
 		})
 		if len(objects) != 1 || !strings.Contains(objects[0], want) {
 			t.Errorf("with %s, the URL is in %.200q, want only in %q", layout, objects, want)
+		} else if !strings.Contains(objects[0], `KAFKA_CONSOLE_WEBHOOK_FORMAT value: "teams"`) {
+			t.Errorf("with %s, the console does not get the format", layout)
 		}
 	}
 }

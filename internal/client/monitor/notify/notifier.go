@@ -46,6 +46,7 @@ type Sample struct {
 // Notifier posts the findings of one cluster to a webhook.
 type Notifier struct {
 	url       *url.URL
+	format    string
 	cluster   string
 	samples   chan Sample
 	published atomic.Pointer[health.Notifier] // a copy of state
@@ -60,9 +61,9 @@ type Notifier struct {
 	retryAt    time.Time
 }
 
-// New returns the notifier for the cluster with the given display name, or nil if webhook is empty. broker is the broker that hosts the
-// console, or nil for a standalone one. The error does not repeat the URL.
-func New(webhook, cluster string, broker *int32) (*Notifier, error) {
+// New returns the notifier for the cluster with the given display name, or nil if webhook is empty. format is a value of
+// console.webhook.format. broker is the broker that hosts the console, or nil for a standalone one. The error does not repeat the URL.
+func New(webhook, format, cluster string, broker *int32) (*Notifier, error) {
 	if webhook == "" {
 		return nil, nil
 	}
@@ -72,7 +73,7 @@ func New(webhook, cluster string, broker *int32) (*Notifier, error) {
 	}
 
 	return &Notifier{
-		url: parsed, cluster: cluster, samples: make(chan Sample, 1),
+		url: parsed, format: chooseFormat(format, parsed.Hostname()), cluster: cluster, samples: make(chan Sample, 1),
 		state:     health.Notifier{Broker: broker, Sent: map[health.Name]health.Notification{}},
 		sightings: map[health.Name]sighting{}, recoveries: map[problem]recovery{},
 		backoff: sched.Backoff{Min: minRetry, Max: maxRetry},
@@ -133,15 +134,17 @@ func (n *Notifier) process(ctx context.Context, s Sample, log *slog.Logger) {
 	maySend := n.coordinate(s.Notifiers) && !s.Now.Before(n.retryAt)
 
 	var failure error
+	var throttled throttledError
 	for _, name := range health.Names() {
 		next, due := n.nextNotification(s, name)
-		if !due || !maySend {
+		if !due || !maySend || throttled.retryAfter > 0 {
 			continue
 		}
 
-		// The others are still tried, so that one message that the receiver rejects does not block them.
+		// Unless it asks for a pause, the others are still tried, so that one message that the receiver rejects does not block them.
 		if err := n.deliver(ctx, s, name, next); err != nil {
 			failure = err
+			throttled, _ = errors.AsType[throttledError](err)
 			continue
 		}
 		log.Info("Sent a notification", "finding", name, "resolved", next.Resolved)
@@ -150,7 +153,7 @@ func (n *Notifier) process(ctx context.Context, s Sample, log *slog.Logger) {
 
 	if failure != nil && ctx.Err() == nil {
 		log.Warn("Failed to send a notification", "err", failure)
-		n.state.Failure, n.retryAt = failure.Error(), s.Now.Add(n.backoff.Next())
+		n.state.Failure, n.retryAt = failure.Error(), s.Now.Add(max(n.backoff.Next(), throttled.retryAfter))
 	}
 
 	published := n.state

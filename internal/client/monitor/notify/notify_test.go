@@ -37,11 +37,12 @@ type world struct {
 	failedConnectors                          []string
 	denied                                    bool // the console may not describe the cluster
 
-	mu       sync.Mutex
-	status   int // of the receiver's responses
-	attempts int
-	messages []message
-	log      []string // such as "5m0s firing broker_down [broker 2]"
+	mu         sync.Mutex
+	status     int // of the receiver's responses
+	retryAfter string
+	attempts   int
+	messages   []message
+	log        []string // such as "5m0s firing broker_down [broker 2]"
 }
 
 // newWorld starts a console on each of the brokers in turn, or a standalone one if there are none.
@@ -72,6 +73,7 @@ func (w *world) ServeHTTP(response http.ResponseWriter, request *http.Request) {
 		return
 	}
 
+	response.Header().Set("Retry-After", w.retryAfter)
 	response.WriteHeader(w.status)
 	if w.status == http.StatusOK {
 		w.messages = append(w.messages, m)
@@ -84,7 +86,7 @@ func (w *world) startConsole(id int32, url string) {
 	if id == 0 {
 		host = nil
 	}
-	console, err := New(url, "prod", host)
+	console, err := New(url, "auto", "prod", host)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -542,7 +544,7 @@ func TestErrorsShowOnlyTheHost(t *testing.T) {
 			receiver.Close()
 		}
 		host := receiver.Listener.Addr().(*net.TCPAddr).String()
-		notifier, _ := New("http://user:SECRET@"+host+secretPath+"?token=SECRET", "prod", nil)
+		notifier, _ := New("http://user:SECRET@"+host+secretPath+"?token=SECRET", "auto", "prod", nil)
 		err := notifier.Test(t.Context(), "")
 		receiver.Close()
 

@@ -100,7 +100,8 @@ func (s Settings) rules() []rule {
 			reject: "the console has no such security setting. See docs/reference/console.md for those that it has"},
 
 		// The console's own variables.
-		{match: `KAFKACONSOLE(LISTENER|ALLOWEDHOSTS|ALLOWANONYMOUS|READONLY|USERSFILE|CONNECTURLS|PROTOBUFTYPES|SCHEMAREGISTRYURL|WEBHOOKURL)=`},
+		{match: `KAFKACONSOLE(LISTENER|ALLOWEDHOSTS|ALLOWANONYMOUS|READONLY|USERSFILE|CONNECTURLS|PROTOBUFTYPES|SCHEMAREGISTRYURL)=`},
+		{match: `KAFKACONSOLEWEBHOOK(URL|FORMAT)=`},
 		{match: `KAFKACONSOLEOIDC(CAFILE|CLIENTID|CLIENTSECRET|ISSUERURL|PARAMETERS|REDIRECTURL|REQUIRED|SCOPES|TOKEN)=`},
 		{match: `KAFKACONSOLE\w+=` + off, ignore: "the console has no such setting"},
 		{match: `KAFKACONSOLE(OIDC|USERS|USERFILE|ALLOWED|READ|AUTH|SSL|TLS)`, reject: "the console has no such setting. Check its spelling"},
