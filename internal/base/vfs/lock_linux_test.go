@@ -31,3 +31,23 @@ func TestLockExcludesJavaFileLocks(t *testing.T) {
 		t.Errorf("got %v while a record lock was held, want ErrLocked", err)
 	}
 }
+
+// On SMB, flock is a record lock too, which would conflict with the first.
+func TestLockDoesNotAlsoTakeFlock(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), ".lock")
+	lock, err := OS.Lock(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer lock.Close()
+
+	other, err := os.Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer other.Close()
+	if err := unix.Flock(int(other.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+		t.Errorf("flock failed: %v", err)
+	}
+}

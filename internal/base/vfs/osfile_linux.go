@@ -3,7 +3,6 @@ package vfs
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"runtime"
 	"syscall"
@@ -73,8 +72,8 @@ func (o *osFile) pwritev(bufs [][]byte, off int64) (int, error) {
 	runtime.KeepAlive(bufs)
 	clear(o.vec) // the scratch space must not keep the caller's buffers alive
 
-	// These two errors count as a short write of no bytes, so that finishShort starts over with WriteAt, which retries after both.
-	if errno == unix.EINTR || errno == unix.ENOMEM {
+	// These errors count as a short write of no bytes, so that finishShort starts over with WriteAt, which retries after the first two.
+	if errno == unix.EINTR || errno == unix.ENOMEM || (errno != 0 && IsUnsupported(errno)) {
 		errno, written = 0, 0
 	}
 	if errno != 0 {
@@ -105,35 +104,14 @@ func (o *osFile) finishShort(bufs [][]byte, done int, off int64) (int, error) {
 	return done, nil
 }
 
-// flock is the file that holds the locks of lockFile. Closing it releases them.
-type flock struct{ f *os.File }
-
-func (l flock) Close() error { return l.f.Close() }
-
-// lockFile takes two locks, which the kernel releases when the process dies: flock, and the record lock that Java's
-// FileChannel uses. On Linux they are independent, so flock alone would not exclude Apache Kafka.
-func lockFile(path string) (io.Closer, error) {
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
-	if err != nil {
-		return nil, err
-	}
-
-	if err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-		file.Close()
-		if err == unix.EWOULDBLOCK {
-			return nil, fmt.Errorf("%s: %w", path, ErrLocked)
-		}
-		return nil, &os.PathError{Op: "flock", Path: path, Err: err}
-	}
-
-	// Any other error means that the file system has no record locks, in which case Kafka cannot hold one either.
-	err = unix.FcntlFlock(file.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK})
-	if err == unix.EAGAIN || err == unix.EACCES {
-		file.Close()
-		return nil, fmt.Errorf("%s: %w", path, ErrLocked)
-	}
-	return flock{file}, nil
+// lockRecords takes the kind of lock that Java's FileChannel uses, on all of f. It belongs to the open file rather than to the process.
+func lockRecords(f *os.File) error {
+	return unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK})
 }
+
+// blockBytes returns the unit of a volume's block counts. Bsize is only the preferred size of a transfer, which is 256 times as
+// large in Docker Desktop's shared folders.
+func blockBytes(volume *unix.Statfs_t) int64 { return volume.Frsize }
 
 // fallocate allocates the first size bytes of f, which may be nil.
 func fallocate(f *os.File, size int64) error {
@@ -162,6 +140,16 @@ func BypassCache(f File) {
 	if err == nil && stat.Dio_offset_align > 0 && max(stat.Dio_offset_align, stat.Dio_mem_align) <= directAlignment {
 		_, _ = unix.FcntlInt(file.Fd(), unix.F_SETFL, unix.O_DIRECT) // otherwise the page cache is used
 	}
+}
+
+// restoreCache undoes BypassCache for a file whose direct write was rejected. It reports whether there was anything to undo.
+func restoreCache(f *os.File) bool {
+	flags, err := unix.FcntlInt(f.Fd(), unix.F_GETFL, 0)
+	if err != nil || flags&unix.O_DIRECT == 0 {
+		return false
+	}
+	_, err = unix.FcntlInt(f.Fd(), unix.F_SETFL, flags&^unix.O_DIRECT)
+	return err == nil
 }
 
 // useHugePages asks the kernel to move b to huge pages.

@@ -23,7 +23,7 @@ func Space(dir string) (Usage, error) {
 		return Usage{}, err
 	}
 
-	blockSize := int64(volume.Bsize)
+	blockSize := blockBytes(&volume)
 	return Usage{
 		Volume: uint64(stat.Dev),
 		Total:  int64(volume.Blocks) * blockSize,
@@ -40,7 +40,7 @@ func IsNoSpace(err error) bool {
 // Allocate makes f at least size bytes long and allocates disk space for it. Where fallocate is not available, it
 // appends zeros.
 func Allocate(f File, size int64) error {
-	if err := fallocate(f.OSFile(), size); !errors.Is(err, errors.ErrUnsupported) {
+	if err := fallocate(f.OSFile(), size); !IsUnsupported(err) {
 		return err
 	}
 

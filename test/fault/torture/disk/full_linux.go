@@ -57,5 +57,5 @@ func (d *Disk) FreeBytes() (int64, error) {
 	if err := unix.Statfs(d.mount, &st); err != nil {
 		return 0, err
 	}
-	return int64(st.Bavail) * st.Bsize, nil
+	return int64(st.Bavail) * st.Frsize, nil
 }
