@@ -74,18 +74,18 @@ func (c *Conn) sendParts(resp *Response) error {
 const copyStepBytes = 64 << 10
 
 // sendSlice writes head and then the slice.
-func (c *Conn) sendSlice(head []byte, slice FileSlice) error {
+func (c *Conn) sendSlice(head []byte, slice FileSlice) (err error) {
+	sent := 0
 	if fd, pos, ok := slice.Region(); ok && c.raw != nil {
-		if done, err := c.sendfile(head, slice, fd, pos); done {
-			return err
-		}
+		sent, err = c.sendfile(head, slice, fd, pos)
+	} else {
+		err = c.write(head)
 	}
-
-	// The slice has no file, the connection has no raw socket (as with TLS), or the platform has no sendfile.
-	if err := c.write(head); err != nil {
+	if err != nil || sent == slice.Len() {
 		return err
 	}
 
+	// The slice has no file, the connection has no raw socket (as with TLS), or the platform or file system has no sendfile.
 	step := smallBytes
 	if c.Memory().TryOptional(copyStepBytes) {
 		defer c.Memory().Release(copyStepBytes)
@@ -94,7 +94,7 @@ func (c *Conn) sendSlice(head []byte, slice FileSlice) error {
 	buf := c.srv.buffers.get(min(slice.Len(), step))
 	defer c.srv.buffers.put(buf)
 
-	for off := 0; off < slice.Len(); {
+	for off := sent; off < slice.Len(); {
 		chunk := buf.b[:min(slice.Len()-off, len(buf.b))]
 		if err := readSlice(slice, chunk, int64(off)); err != nil {
 			return err

@@ -6,6 +6,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
 )
 
 // sendfileStepBytes limits one sendfile call, so that a slow peer does not keep the thread in
@@ -15,8 +17,8 @@ const sendfileStepBytes = 256 << 10
 var errSliceChanged = errors.New("the file changed while it was being sent")
 
 // sendfile writes head followed by slice, which is at position pos in fd, without copying the file data through user space.
-// If done is false, nothing was written and the caller must copy instead.
-func (c *Conn) sendfile(head []byte, slice FileSlice, fd uintptr, pos int64) (done bool, err error) {
+// It returns how much of the slice it has sent. If the file system does not support sendfile, the caller must copy the rest.
+func (c *Conn) sendfile(head []byte, slice FileSlice, fd uintptr, pos int64) (sent int, err error) {
 	headSent, left := 0, slice.Len()
 	var opErr error
 
@@ -45,6 +47,9 @@ func (c *Conn) sendfile(head []byte, slice FileSlice, fd uintptr, pos int64) (do
 			}
 
 			n, err := syscall.Sendfile(int(sock), int(fd), &pos, min(left, sendfileStepBytes))
+			if vfs.IsUnsupported(err) {
+				return true
+			}
 			if again, stop := classifyErrno(err, &opErr); again {
 				continue
 			} else if stop {
@@ -68,7 +73,7 @@ func (c *Conn) sendfile(head []byte, slice FileSlice, fd uintptr, pos int64) (do
 	if opErr == nil {
 		opErr = pollErr
 	}
-	return true, opErr
+	return slice.Len() - left, opErr
 }
 
 // classifyErrno interprets the error of a system call: again for EINTR, and stop for any other error. It stores the error in

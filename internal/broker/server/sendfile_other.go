@@ -2,7 +2,7 @@
 
 package server
 
-// sendfile is implemented only on Linux. It returns false, so that the caller copies the data.
-func (c *Conn) sendfile(head []byte, slice FileSlice, fd uintptr, pos int64) (done bool, err error) {
-	return false, nil
+// sendfile is implemented only on Linux. It writes only head, so that the caller copies the slice.
+func (c *Conn) sendfile(head []byte, slice FileSlice, fd uintptr, pos int64) (sent int, err error) {
+	return 0, c.write(head)
 }

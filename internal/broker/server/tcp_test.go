@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 )
 
@@ -54,7 +56,7 @@ func testFile(t *testing.T, size int) (*os.File, []byte) {
 	t.Helper()
 	content := make([]byte, size)
 	for i := range content {
-		content[i] = byte(i * 7 >> 3)
+		content[i] = byte(i*7>>3 + i>>16)
 	}
 	name := filepath.Join(t.TempDir(), "log")
 	if err := os.WriteFile(name, content, 0o600); err != nil {
@@ -222,5 +224,48 @@ func TestFileChangesDuringTransfer(t *testing.T) {
 	mustWrite(t, c, frame(keyFile, 1))
 	if n, err := io.CopyN(io.Discard, c, int64(len(content))); err == nil {
 		t.Errorf("received all %d bytes", n)
+	}
+}
+
+// unsendableRange is a fileRange whose descriptor stops supporting sendfile after some calls of Region.
+type unsendableRange struct {
+	fileRange
+	descriptor *os.File // a second one for the same file
+	directory  *os.File // sendfile rejects it with EINVAL
+	callsLeft  int
+}
+
+func (r *unsendableRange) Region() (uintptr, int64, bool) {
+	r.callsLeft--
+	ok := r.callsLeft != 0 || unix.Dup2(int(r.directory.Fd()), int(r.descriptor.Fd())) == nil
+	return r.descriptor.Fd(), r.pos, ok
+}
+
+func TestResponseIsCopiedIfSendfileIsUnsupported(t *testing.T) {
+	t.Parallel()
+	f, content := testFile(t, 2<<20)
+	open := func(name string) *os.File {
+		opened, err := os.Open(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { opened.Close() })
+		return opened
+	}
+
+	for when, calls := range map[string]int{"at once": 1, "after two steps": 4} {
+		h := newTestHandler()
+		h.fileTail = []byte("tail")
+		h.file = &unsendableRange{
+			fileRange:  fileRange{f: f, pos: 3, n: len(content) - 3},
+			descriptor: open(f.Name()), directory: open(t.TempDir()), callsLeft: calls,
+		}
+		_, addr := startTCP(t, Config{}, h)
+		c := dialTCP(t, addr)
+
+		mustWrite(t, c, frame(keyFile, 1))
+		if _, body := readResponse(t, c); string(body) != string(content[3:])+"tail" {
+			t.Errorf("%s: the response differs from the file", when)
+		}
 	}
 }
