@@ -165,6 +165,10 @@ func readAvro[T any](ctx context.Context, t *Table, location string) ([]T, error
 }
 
 func decodeAvro[T any](data []byte) (items []T, err error) {
+	if data, err = renameFields(data); err != nil {
+		return nil, err
+	}
+
 	// Other engines write more fields, which are optional statistics or concern only delete files.
 	r, err := ocf.NewReader(bytes.NewReader(data), ocf.WithDecodeOpts(avro.SkipUnknown()))
 	if err != nil {
