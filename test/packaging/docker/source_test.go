@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 )
 
 // composeLabel matches the JSON of a label that Compose v2 adds to the images that it builds.
@@ -58,5 +60,28 @@ func TestBuildFromSource(t *testing.T) {
 		if source, binary := of(image), of("brolga/brolga"); source != binary {
 			t.Errorf("the %s of the two images differ:\n%s\n%s", what, source, binary)
 		}
+	}
+}
+
+// TestClassicBuilderReceivesEverySource covers docker build without BuildKit, which interprets .dockerignore differently.
+// It compiles nothing.
+func TestClassicBuilderReceivesEverySource(t *testing.T) {
+	const image = "brolga-test/context"
+	built := run(t, "FROM scratch\nCOPY . /src\n", "env", "DOCKER_BUILDKIT=0", "docker", "build", "--tag", image, "--file", "-", ".")
+	if built.code != 0 {
+		t.Fatalf("failed to build: %s%s", built.stdout, built.stderr)
+	}
+	defer run(t, "", "docker", "image", "rm", image)
+	container := strings.TrimSpace(must(t, "docker", "create", image, "none"))
+	defer run(t, "", "docker", "rm", container)
+	received := t.TempDir()
+	must(t, "docker", "cp", container+":/src/.", received)
+
+	const sources = "{{.ImportPath}} {{.GoFiles}} {{.EmbedFiles}}"
+	list := func(dir string) []string {
+		return strings.Split(must(t, "go", "list", "-C", dir, "-buildvcs=false", "-deps", "-f", sources, "./cmd/brolga"), "\n")
+	}
+	if diff := cmp.Diff(list("."), list(received)); diff != "" {
+		t.Errorf("-checkout +context:\n%s", diff)
 	}
 }
