@@ -208,7 +208,8 @@ func protobufRowCases() []rowCase {
 		rowsOf(message(`int32 i=1; optional uint32 u=2; uint64 w=3; oneof o {string s=4; bool b=5;} E e=6; enum E {Z=0;}`),
 			"{i int, u long, w decimal(20,0), e string, s string, b boolean}", "{}", "[0 NULL 0 Z NULL NULL]",
 			`{"i":-1,"u":4294967295,"w":"18446744073709551615","b":false,"e":7}`, "[-1 4294967295 18446744073709551615 7 NULL 0]",
-			"=\x78\x01\x78\x01", "[0 NULL 0 Z NULL NULL] partial", "=\x0a\x00", "[0 NULL 0 Z NULL NULL] partial", "=\x22\x01\xff", "field s: the string",
+			"=\x78\x01\x78\x01", "[0 NULL 0 Z NULL NULL] partial", "=\x0a\x00", "[0 NULL 0 Z NULL NULL] partial",
+			"=\x22\x01\xff", "field s: the string",
 			"=\x08\x80\x80\x80\x80\x10", "field i: the value is out of range"),
 		rowsOf(`syntax = "proto2"; message M {optional int32 a=1 [default=5]; optional string s=2; optional group G=3 {required bytes x=1;}
 			extensions 9;} extend M {optional int32 more=9;}`, "{a int, s string, g {x binary}}", "{}", "[5 NULL NULL]",

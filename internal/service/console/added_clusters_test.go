@@ -296,9 +296,10 @@ func TestReadOnlyClusterCanBeRemoved(t *testing.T) {
 func TestPropertiesThatNameFilesAreRefusedByName(t *testing.T) {
 	t.Parallel()
 	w := newTestEnv(t)
-	problem := w.rejected("POST", clustersPath, view.NewCluster{Name: "s", BootstrapServers: w.fake.ListenAddrs(), Properties: map[string]string{
+	cluster := view.NewCluster{Name: "s", BootstrapServers: w.fake.ListenAddrs(), Properties: map[string]string{
 		"security.protocol": "SSL", "ssl.key.password": "secret", "ssl.truststore.type": "PEM", "ssl.truststore.location": "ca.pem",
-	}}, 400, "INVALID_REQUEST")
+	}}
+	problem := w.rejected("POST", clustersPath, cluster, 400, "INVALID_REQUEST")
 	if want := "Unsupported property ssl.key.password, ssl.truststore.location. "; !strings.HasPrefix(problem.Message, want) {
 		t.Errorf("got %q, want %q", problem.Message, want)
 	}

@@ -75,7 +75,8 @@ func TestTLS(t *testing.T) {
 		"trusted": {map[string]string{"security.protocol": "SSL", "ssl.truststore.certificates": root}, true},
 		"any name": {map[string]string{"security.protocol": "SSL", "ssl.truststore.certificates": root,
 			"ssl.endpoint.identification.algorithm": ""}, true},
-		"as for Java":           {map[string]string{"security.protocol": "SSL", "ssl.truststore.certificates": root, "ssl.truststore.type": "PEM"}, true},
+		"as for Java": {map[string]string{"security.protocol": "SSL", "ssl.truststore.certificates": root,
+			"ssl.truststore.type": "PEM"}, true},
 		"not trusted":           {map[string]string{"security.protocol": "SSL"}, false},
 		"no trust and any name": {map[string]string{"security.protocol": "SSL", "ssl.endpoint.identification.algorithm": ""}, false},
 	} {

@@ -16,7 +16,8 @@ import (
 // seedExport writes records with a schema, a tombstone, binary data, a detected format, awkward headers and a large value.
 const seedExport = `brolga topic create from to -c max.message.bytes=9000000
 for topic in from to; do
-  echo '{"type":"record","name":"R","fields":[{"name":"n","type":["null","int","long"]}]}' | brolga schema register $topic-value - --type avro
+  echo '{"type":"record","name":"R","fields":[{"name":"n","type":["null","int","long"]}]}' |
+    brolga schema register $topic-value - --type avro
 done
 echo '{"n": {"long": 1}}' | brolga produce from --key k
 brolga produce from --key k --tombstone

@@ -106,7 +106,8 @@ func TestCopyKeepsAnIDOnlyIfItNamesTheSameSchema(t *testing.T) {
 	source.register("prefix-value", priceFirst)
 	source.run("produce prefix", order, 0, "")
 	source.run("produce header --input json --raw",
-		`{"value":"oP4KBA==","valueEncoding":"base64","headers":[{"name":"__value_schema_id","value":"AAAAAAE=","valueEncoding":"base64"}]}`, 0, "")
+		`{"value":"oP4KBA==","valueEncoding":"base64","headers":[{"name":"__value_schema_id","value":"AAAAAAE=","valueEncoding":"base64"}]}`,
+		0, "")
 	prefixed, inHeader := source.run("consume prefix --json", "", 0, silent), source.run("consume header --json", "", 0, silent)
 	exports := []string{prefixed, inHeader, withoutGUIDs(prefixed)}
 
