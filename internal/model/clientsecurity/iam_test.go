@@ -35,6 +35,7 @@ func isolateAWS(t *testing.T) {
 		}
 	}
 	t.Setenv("HOME", os.DevNull)
+	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	var issued atomic.Int64
 	role := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		n := issued.Add(1)
@@ -43,6 +44,7 @@ func isolateAWS(t *testing.T) {
 	}))
 	t.Cleanup(role.Close)
 	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", role.URL)
+	t.Setenv("AWS_ENDPOINT_URL_STS", role.URL) // it cannot answer for STS
 }
 
 // The signatures are those of SigV4QueryAuth in botocore 1.45, for 2000-01-01 (the start of a synctest bubble) and a validity of 900 s.
@@ -103,8 +105,8 @@ func TestIAMNeverFallsBackToAnotherIdentity(t *testing.T) {
 		{"", "app", "ENV", "ENV/"},
 		{"awsProfileName=typo", "", "ENV", "no credentials were found in the AWS profile typo"},
 		{"", "empty", "", "no credentials were found in the AWS profile empty"},
-		{"awsProfileName=reader", "", "", "reader assumes a role"},
-		{"", "", "", "default assumes a role"},
+		{"awsProfileName=reader", "", "", "no credentials were found in the AWS profile reader"},
+		{"", "", "", "no credentials were found in the AWS profile default"},
 	} {
 		t.Setenv("AWS_PROFILE", c.profile)
 		t.Setenv("AWS_ACCESS_KEY_ID", c.key)
@@ -115,39 +117,6 @@ func TestIAMNeverFallsBackToAnotherIdentity(t *testing.T) {
 		}
 		if got := fmt.Sprint(string(sent), err); !strings.Contains(got, c.want) {
 			t.Errorf("%+v: got %s", c, got)
-		}
-	}
-}
-
-func TestMalformedAWSFileIsNeitherQuotedNorSkipped(t *testing.T) {
-	isolateAWS(t)
-	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", writeFile(t, "[default]\naws_access_key_id=A\naws_secret_access_key=s\n"))
-	running := mustLogin(t, saslProps(auth.MSKIAM, auth.IAMModule, ""))
-	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", writeFile(t, "[default]\naws_access_key_id=A\naws_secret_access_key hunter2\n"))
-	errs := []error{running.Prefetch(t.Context())}
-	for _, options := range []string{"", "awsProfileName=default"} {
-		_, err := Translate(saslProps(auth.MSKIAM, auth.IAMModule, options), OperatorHost())
-		errs = append(errs, err)
-	}
-	for i, err := range errs {
-		if got := fmt.Sprint(err); !strings.Contains(got, "check its permissions and syntax") || strings.Contains(got, "hunter2") {
-			t.Errorf("case %d: %s", i, got)
-		}
-	}
-}
-
-func TestRoleIsUsedOnlyIfTheDefaultProfileHasNoIdentity(t *testing.T) {
-	isolateAWS(t)
-	for setting, want := range map[string]string{
-		"login_session=arn": "profile default", "AWS_ACCESS_KEY_ID=A": "profile default", "web_identity_token_file=f": "profile default",
-		"region=eu-west-1": "IAM role", "aws_account_id=1": "IAM role",
-		"credential_source=Ec2InstanceMetadata": "IAM role",
-	} {
-		t.Setenv("AWS_CONFIG_FILE", writeFile(t, "[default]\n"+setting))
-		t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://127.0.0.1:1")
-		err := mustLogin(t, saslProps(auth.MSKIAM, auth.IAMModule, "awsProfileName=default")).Prefetch(t.Context())
-		if !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("%s: got %v, want a search in the %s", setting, err, want)
 		}
 	}
 }

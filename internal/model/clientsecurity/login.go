@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/aws"
@@ -15,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/auth/awscreds"
 )
 
 // Login holds SASL credentials. It implements sasl.Mechanism, and is safe for concurrent use.
@@ -29,7 +29,7 @@ type Login struct {
 	Token      func(context.Context) (string, error)
 	Extensions []string
 	// AWS signs the requests of AWS_MSK_IAM.
-	AWS *credentials.Credentials
+	AWS *awscreds.Cache
 }
 
 // CredentialsError means that a token or AWS credentials could not be obtained. It says nothing about the brokers.
@@ -66,7 +66,7 @@ func (l *Login) token(ctx context.Context) (string, error) {
 
 // awsKeys obtains the current AWS credentials. The error is a CredentialsError.
 func (l *Login) awsKeys(ctx context.Context) (aws.Auth, error) {
-	keys, err := l.AWS.GetWithContext(&credentials.CredContext{Context: ctx})
+	keys, err := l.AWS.Keys(ctx)
 	if err != nil {
 		return aws.Auth{}, CredentialsError{fmt.Errorf("%s requires AWS credentials, but %w", auth.MSKIAM, err)}
 	}

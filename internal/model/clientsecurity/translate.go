@@ -17,8 +17,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/minio/minio-go/v7/pkg/credentials"
-
 	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/auth/awscreds"
@@ -34,13 +32,13 @@ type Host struct {
 	JavaOptions string
 	// OAuth returns a source of tokens. Its settings can name any local file and any URL.
 	OAuth func(oauth.Settings) (func(context.Context) (string, error), error)
-	// AWS returns the credentials of a profile, or the default ones for "".
-	AWS func(profile string) (*credentials.Credentials, error)
+	// AWS returns the credentials of a profile, or the default ones for "". region is the default for STS.
+	AWS func(profile, region string) *awscreds.Cache
 }
 
 // OperatorHost returns the Host for properties that the operator of this process has written. It has no JavaOptions.
 func OperatorHost() Host {
-	return Host{ReadFile: textfile.Read, OAuth: oauth.Settings.Token, AWS: awscreds.ForProfile}
+	return Host{ReadFile: textfile.Read, OAuth: oauth.Settings.Token, AWS: awscreds.New}
 }
 
 func (h Host) readFile(path string) ([]byte, error) {
@@ -229,18 +227,16 @@ func (h Host) tokenLogin(props properties, options map[string]string) (_ *Login,
 }
 
 // iamLogin takes the options of MSKCredentialProvider in AWS's library aws-msk-iam-auth.
-func (h Host) iamLogin(options map[string]string) (_ *Login, err error) {
+func (h Host) iamLogin(options map[string]string) (*Login, error) {
 	for _, option := range slices.Sorted(maps.Keys(options)) {
 		switch option {
-		case "awsProfileName":
-		case "awsDebugCreds", "awsMaxRetries", "awsMaxBackOffTimeMs", "awsStsRegion": // they do not select an identity
+		case "awsProfileName", "awsStsRegion":
+		case "awsDebugCreds", "awsMaxRetries", "awsMaxBackOffTimeMs": // they do not select an identity
 		default:
 			return nil, invalidJAAS("the option %s is not supported. To use another identity, run this process with its IAM role, "+
 				"or select a profile with awsProfileName", option)
 		}
 	}
 
-	l := &Login{Mechanism: auth.MSKIAM}
-	l.AWS, err = h.AWS(options["awsProfileName"])
-	return l, err
+	return &Login{Mechanism: auth.MSKIAM, AWS: h.AWS(options["awsProfileName"], options["awsStsRegion"])}, nil
 }

@@ -183,9 +183,12 @@ func TestS3PutHeadersAndCredentials(t *testing.T) {
 	}))
 	defer role.Close()
 	file := filepath.Join(t.TempDir(), "credentials")
-	for _, name := range []string{"ACCESS_KEY_ID", "ACCESS_KEY", "PROFILE", "WEB_IDENTITY_TOKEN_FILE", "CONTAINER_CREDENTIALS_RELATIVE_URI"} {
-		t.Setenv("AWS_"+name, "")
+	for _, variable := range os.Environ() {
+		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "AWS_") {
+			t.Setenv(name, "")
+		}
 	}
+	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", file)
 	t.Setenv("AWS_CONFIG_FILE", file+".none")
 	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", role.URL)
@@ -207,6 +210,10 @@ func TestS3PutHeadersAndCredentials(t *testing.T) {
 	signs(s, "role")
 	must(t, os.WriteFile(file, []byte("[default]\naws_access_key_id=file\naws_secret_access_key=s\n"), 0o600))
 	signs(open(""), "file")
+	t.Setenv("AWS_PROFILE", "misspelled")
+	if err := open("").Put(t.Context(), "x", nil); !errors.Is(err, ErrNoCredentials) {
+		t.Errorf("with a misspelled profile: %v", err)
+	}
 	t.Setenv("AWS_ACCESS_KEY_ID", "variable")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "s")
 	signs(open(""), "variable")

@@ -36,7 +36,7 @@ type S3Options struct {
 	KMSKey    string // key for SSE-KMS; empty leaves encryption to the bucket's settings
 
 	// AccessKeyID and SecretAccessKey are optional. Without them, credentials come from the AWS environment variables,
-	// the shared credentials file or an IAM role (web identity, container or instance), in that order.
+	// an AWS profile or an IAM role (web identity, container or instance), in that order.
 	AccessKeyID, SecretAccessKey string
 
 	Timeout time.Duration // 0 selects DefaultTimeout
@@ -87,7 +87,7 @@ func NewS3(opts S3Options) (*S3, error) {
 	}
 	store.transport.MaxIdleConnsPerHost = idleConnections
 	store.transport.ResponseHeaderTimeout = 0 // every request has its own deadline
-	options.Transport = limited(reconnectingTransport{store.transport}, "the object store")
+	options.Transport = limited(pagingTransport{reconnectingTransport{store.transport}}, "the object store")
 
 	if opts.PathStyle != nil {
 		options.BucketLookup = minio.BucketLookupDNS
@@ -104,7 +104,14 @@ func NewS3(opts S3Options) (*S3, error) {
 	if store.client.Client, err = minio.New(endpoint.Host, options); err != nil {
 		return nil, fmt.Errorf("failed to create the S3 client: %w", err)
 	}
-	store.client.SetS3EnableDualstack(false) // VPC interface endpoints do not always resolve the dual-stack names
+
+	// The client replaces Amazon's host names with its own for the region. VPC interface endpoints do not always resolve the dual-stack
+	// names, but IPv6 requires them. Only the setting for acceleration keeps a host as it is, and it refuses buckets with dots.
+	dualStack := strings.Contains(endpoint.Host, "dualstack.")
+	store.client.SetS3EnableDualstack(dualStack)
+	if dualStack && !strings.Contains(opts.Bucket, ".") {
+		store.client.SetS3TransferAccelerate(endpoint.Host)
+	}
 	return store, nil
 }
 
@@ -230,10 +237,18 @@ func (s *S3) list(ctx context.Context, prefix string, recursive bool, fn func(Ob
 func (s *S3) listOnce(ctx context.Context, prefix string, options minio.ListObjectsOptions, fn func(Object) error) (cause, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	// The client hides the pages, so the timeout applies to the wait for each key. It does not run during fn.
+
+	// The timer starts again with each page, and does not run during fn. A server that repeats an empty page forever still times out.
 	timeout := deadline(s.timeout, 0)
 	timer := time.AfterFunc(timeout, func() { cancel(ErrTimeout) })
 	defer timer.Stop()
+	var page string
+	ctx = context.WithValue(ctx, onPageKey{}, func(token string) {
+		if token != page {
+			page = token
+			timer.Reset(timeout)
+		}
+	})
 
 	for listed := range s.client.ListObjectsIter(ctx, s.bucket, options) {
 		if listed.Err != nil {
@@ -253,6 +268,20 @@ func (s *S3) listOnce(ctx context.Context, prefix string, options minio.ListObje
 		timer.Reset(timeout)
 	}
 	return ctx.Err(), s.wrap(ctx, "list", prefix, ctx.Err()) // the iterator ends silently if it is cancelled
+}
+
+type onPageKey struct{}
+
+// pagingTransport reveals the pages of a listing, which the client hides. It passes the continuation token of each request to the function
+// that the context has under onPageKey.
+type pagingTransport struct{ next http.RoundTripper }
+
+// RoundTrip implements http.RoundTripper.
+func (t pagingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if onPage, ok := r.Context().Value(onPageKey{}).(func(string)); ok {
+		onPage(r.URL.Query().Get("continuation-token"))
+	}
+	return t.next.RoundTrip(r)
 }
 
 // wrap names the request in err and classifies it.
@@ -308,5 +337,22 @@ func newCredentials(o *S3Options) *credentials.Credentials {
 	if o.AccessKeyID != "" {
 		return credentials.NewStaticV4(o.AccessKeyID, o.SecretAccessKey, "")
 	}
-	return awscreds.Default(o.Region)
+	return credentials.New(awsProvider{awscreds.New("", o.Region)})
 }
+
+// awsProvider implements credentials.Provider.
+type awsProvider struct{ cache *awscreds.Cache }
+
+// RetrieveWithCredContext returns the current keys.
+func (p awsProvider) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
+	keys, err := p.cache.Keys(cmp.Or(cc.Context, context.Background()))
+	return credentials.Value{AccessKeyID: keys.AccessKeyID, SecretAccessKey: keys.SecretAccessKey, SessionToken: keys.SessionToken}, err
+}
+
+// Retrieve returns the current keys.
+func (p awsProvider) Retrieve() (credentials.Value, error) {
+	return p.RetrieveWithCredContext(new(credentials.CredContext))
+}
+
+// IsExpired makes the client ask the cache for every request.
+func (awsProvider) IsExpired() bool { return true }
