@@ -67,6 +67,8 @@ type Collector struct {
 
 	// retry makes the next Step start a run, and exportDue makes it replace the export.
 	retry, exportDue atomic.Bool
+	// skipped is the error of the last object that could not be deleted, until a run reports it.
+	skipped atomic.Pointer[error]
 
 	mu        sync.Mutex
 	committed metadata.Storage // the result of the last Update
@@ -176,6 +178,7 @@ func (c *Collector) Step(ctx context.Context) time.Duration {
 		c.retries = 0
 		c.candidates = nil
 		c.backups = index{}
+		c.skipped.Store(nil)
 		c.setStatus(func(s *adminapi.Collection) { *s = adminapi.Collection{} })
 	}
 

@@ -4,7 +4,7 @@
 // A run commits a new generation, exports the metadata image unless there is a recent backup, and marks everything that
 // is reachable from the image's manifest pointers and registered backups, the published backups and the holds, in that
 // order. It then lists the store. An unmarked object becomes a candidate, and is deleted if a run at least one interval
-// and one generation later still finds it unmarked.
+// and one generation later still finds it unmarked. An object that the store refuses to delete is reported, and left to the next run.
 //
 // # Invariants
 //

@@ -47,18 +47,26 @@ func (c *Collector) export(ctx context.Context, image *metadata.Image, exports [
 	}
 
 	own := catalog.ExportName(c.storageID, image.EndOffset(), id)
-	if !c.backedUp(ctx, image, published) {
+	backedUp := c.backedUp(ctx, image, published)
+	if !backedUp {
 		if err := catalog.Export(ctx, store, image, id, c.opts.Now().UnixMilli()); err != nil {
 			return err
 		}
 	}
 
+	var remains bool
 	for _, name := range exports {
 		if name < own { // a deposed coordinator must not delete its successor's export
-			if err := store.Delete(ctx, name); err != nil {
+			deleted, err := c.deleteOrSkip(ctx, name)
+			if err != nil {
 				return err
 			}
+			remains = remains || !deleted
 		}
+	}
+
+	if remains && backedUp { // an export whose objects are not marked must not be the newest
+		return catalog.Export(ctx, store, image, id, c.opts.Now().UnixMilli())
 	}
 	return nil
 }

@@ -80,7 +80,7 @@ func (c *Collector) renew(ctx context.Context, advance bool) error {
 
 	for _, t := range older {
 		if isStored(t) {
-			if err := store.Delete(ctx, tokenName(next.ID, t)); err != nil {
+			if _, err := c.deleteOrSkip(ctx, tokenName(next.ID, t)); err != nil {
 				return err
 			}
 		}

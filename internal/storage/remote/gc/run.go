@@ -105,29 +105,59 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 	}
 
 	c.candidates = candidates
+	var deleted int
 	for batch := range slices.Chunk(expired, deleteBatch) {
 		// A clone of the cluster may have started since the last check.
 		if err := c.checkOwner(ctx); err != nil {
 			return err
 		}
-		err := c.opts.Sched.Parallel(len(batch), concurrency, func(i int) error {
-			return c.opts.Storage.Store().Delete(ctx, batch[i].Name(c.storageID))
+		gone := make([]bool, len(batch))
+		err := c.opts.Sched.Parallel(len(batch), concurrency, func(i int) (err error) {
+			gone[i], err = c.deleteOrSkip(ctx, batch[i].Name(c.storageID))
+			return err
 		})
 		if err != nil {
 			return err
 		}
-		for _, o := range batch {
-			delete(candidates, o)
+		for i, o := range batch {
+			if gone[i] {
+				delete(candidates, o)
+				deleted++
+			}
 		}
 	}
 
-	if len(expired) > 0 {
-		c.opts.Log.Info("Deleted unreferenced objects from the object store", "deleted", len(expired), "referenced", len(reachable.objects),
+	if deleted > 0 {
+		c.opts.Log.Info("Deleted unreferenced objects from the object store", "deleted", deleted, "referenced", len(reachable.objects),
 			"inBackups", len(reachable.listed))
 	}
 	c.runAt = started.Add(c.opts.Interval)
-	c.setStatus(func(s *adminapi.Collection) { s.CompletedMs, s.Error = c.opts.Now().UnixMilli(), "" })
+
+	var problem string
+	if skipped := c.skipped.Swap(nil); skipped != nil {
+		problem = fmt.Sprint("it skipped objects that cannot be deleted, and deleted the others: ", *skipped)
+		c.opts.Log.Warn("Skipped objects that cannot be deleted from the object store", "dataObjects", len(expired)-deleted, "err", *skipped)
+		c.renewAt = time.Time{} // the store counts as unavailable until a deletion succeeds, such as that of the previous token
+	}
+	c.setStatus(func(s *adminapi.Collection) { s.CompletedMs, s.Error = c.opts.Now().UnixMilli(), problem })
 	return nil
+}
+
+// deleteOrSkip deletes an object. If the store refuses, as Azure does for a blob with snapshots, the end of the run reports that. It
+// returns an error only if the other objects would fail too.
+func (c *Collector) deleteOrSkip(ctx context.Context, name string) (deleted bool, _ error) {
+	err := c.opts.Storage.Store().Delete(ctx, name)
+	if err == nil {
+		return true, nil
+	}
+
+	for _, outage := range []error{ctx.Err(), objstore.ErrUnreachable, objstore.ErrTimeout, objstore.ErrNoCredentials} {
+		if errors.Is(err, outage) {
+			return false, err
+		}
+	}
+	c.skipped.Store(&err)
+	return false, nil
 }
 
 // mark reads all manifests. It continues after a damaged one, so that all of them are reported.
