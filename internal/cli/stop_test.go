@@ -223,6 +223,8 @@ func startSingleBrokerAt(t *testing.T, address string, overrides ...string) *pro
 // TestEveryToolStops verifies that SIGINT and SIGTERM stop every tool within two seconds, with the JVM's exit code,
 // whatever the state of the cluster. It measures latency, so it does not run in parallel.
 func TestEveryToolStops(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", "id") // so that a restore gets as far as the store
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
 	var lines []string
 	add := func(name string) {
 		if len(stopCommands[name]) == 0 {

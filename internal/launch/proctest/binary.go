@@ -29,6 +29,9 @@ func Main(m interface{ Run() int }) {
 		// The last two hide the user's profiles and state directory.
 		err = errors.Join(os.Setenv(diskspace.FakeVariable, dir), os.Setenv("BROLGA_CONFIG_DIR", dir), os.Setenv("XDG_STATE_HOME", dir))
 	}
+	// A process without AWS keys must find neither the user's nor the machine's.
+	err = errors.Join(err, os.Setenv("AWS_EC2_METADATA_DISABLED", "true"),
+		os.Setenv("AWS_CONFIG_FILE", os.DevNull), os.Setenv("AWS_SHARED_CREDENTIALS_FILE", os.DevNull))
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
