@@ -95,7 +95,7 @@ func (e *evaluation) checkBackups(stores []ObjectStore) {
 			Count:   n,
 			Summary: wording.CountThat(n, "backup", "is", "are") + " damaged",
 			Cause:   "Objects of " + shortList(backups.Damaged) + " are missing or corrupt.",
-			Remedy: "Check that no lifecycle rule deletes from the bucket. Take a new backup with brolga backup create. " +
+			Remedy: "Check that no lifecycle rule expires current objects. Take a new backup with brolga backup create. " +
 				"Then put back the objects that brolga backup verify --all lists and run it again, " +
 				"or remove the damaged backups with brolga backup delete.",
 		})

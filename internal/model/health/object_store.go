@@ -71,7 +71,7 @@ func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
 	add(RemoteDataLost,
 		"remote data is missing or corrupt according to ",
 		" Consumers that reach these records wait.",
-		"Run brolga storage repair, which shows what can be recovered. Check that no lifecycle rule deletes from the bucket.",
+		"Run brolga storage repair, which shows what can be recovered. Check that no lifecycle rule expires current objects.",
 		func(store ObjectStore, errs *errorSet) { store.collect(errs, store.Damaged) })
 
 	add(UploadsLagging,
