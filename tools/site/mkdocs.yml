@@ -121,6 +121,7 @@ nav:
           - Apply file format: reference/apply.md
           - Console: reference/console.md
           - Client properties: reference/client-properties.md
+          - AWS credentials: reference/aws-credentials.md
       - Applications:
           - Client errors: reference/client-errors.md
           - Groups: reference/groups.md
