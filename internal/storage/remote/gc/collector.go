@@ -61,7 +61,7 @@ type Collector struct {
 	storageID  wire.UUID // zero unless this broker is the coordinator
 	renewAt    time.Time
 	runAt      time.Time
-	retries    int // consecutive runs that have failed or found objects missing
+	retries    int // consecutive runs that have failed, skipped objects or found some missing
 	candidates map[remotelog.Object]candidate
 	backups    index
 
@@ -178,7 +178,6 @@ func (c *Collector) Step(ctx context.Context) time.Duration {
 		c.retries = 0
 		c.candidates = nil
 		c.backups = index{}
-		c.skipped.Store(nil)
 		c.setStatus(func(s *adminapi.Collection) { *s = adminapi.Collection{} })
 	}
 
@@ -270,7 +269,7 @@ func (c *Collector) step(ctx context.Context) error {
 		return err
 	}
 
-	if c.Status().MissingObjects > 0 {
+	if s := c.Status(); s.MissingObjects > 0 || s.Error != "" {
 		c.retrySoon()
 	} else {
 		c.retries = 0

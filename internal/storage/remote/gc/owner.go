@@ -78,6 +78,7 @@ func (c *Collector) renew(ctx context.Context, advance bool) error {
 		return err
 	}
 
+	c.skipped.Store(nil) // whatever was skipped is tried again before it is reported
 	for _, t := range older {
 		if isStored(t) {
 			if _, err := c.deleteOrSkip(ctx, tokenName(next.ID, t)); err != nil {

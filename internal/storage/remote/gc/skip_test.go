@@ -65,6 +65,25 @@ func TestUndeletableObjectIsNoOutage(t *testing.T) {
 	}
 }
 
+func TestBriefRefusalIsNotReportedForLong(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.pass(time.Minute)
+	c.protect(c.store.Names(catalog.OwnerPrefix(storageID))...)
+	c.pass(30 * time.Minute)
+	c.protect(c.store.Names(catalog.BackupsPrefix(storageID))...)
+	c.pass(30 * time.Minute)
+	if got := c.Status().Error; got == "" {
+		t.Error("the export was not reported")
+	}
+
+	c.protect()
+	c.pass(5 * time.Minute)
+	if got := c.Status().Error; got != "" {
+		t.Errorf("the status still has the error %q", got)
+	}
+}
+
 func TestOutageEndsTheDeletions(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
