@@ -8,13 +8,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"runtime/debug"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 )
 
 // Cluster is a Kafka Connect cluster, reached through any one of its workers.
@@ -120,22 +120,25 @@ type Request struct {
 	Body         any // encoded as JSON, unless it is nil
 }
 
+// pathOf returns the path of a connector, whose name may be "..".
+func pathOf(connector string) string { return "/connectors/" + schemaclient.Escape(connector) }
+
 // Restart returns the request that restarts a connector and its tasks, or only the failed ones.
 func Restart(connector string, onlyFailed bool) Request {
 	return Request{
 		Method: http.MethodPost,
-		Path:   "/connectors/" + url.PathEscape(connector) + "/restart?includeTasks=true&onlyFailed=" + strconv.FormatBool(onlyFailed),
+		Path:   pathOf(connector) + "/restart?includeTasks=true&onlyFailed=" + strconv.FormatBool(onlyFailed),
 	}
 }
 
 // RestartTask returns the request that restarts one task.
 func RestartTask(connector string, task int) Request {
-	return Request{Method: http.MethodPost, Path: fmt.Sprintf("/connectors/%s/tasks/%d/restart", url.PathEscape(connector), task)}
+	return Request{Method: http.MethodPost, Path: fmt.Sprintf("%s/tasks/%d/restart", pathOf(connector), task)}
 }
 
 // Put returns the request that applies verb (pause, resume or stop) to a connector.
 func Put(connector, verb string) Request {
-	return Request{Method: http.MethodPut, Path: "/connectors/" + url.PathEscape(connector) + "/" + verb}
+	return Request{Method: http.MethodPut, Path: pathOf(connector) + "/" + verb}
 }
 
 // Do sends a request that changes a connector.

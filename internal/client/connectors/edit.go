@@ -109,7 +109,7 @@ func Patch(connector string, patch Config) Request {
 
 // Delete returns the request that deletes a connector.
 func Delete(connector string) Request {
-	return Request{Method: http.MethodDelete, Path: "/connectors/" + url.PathEscape(connector)}
+	return Request{Method: http.MethodDelete, Path: pathOf(connector)}
 }
 
 // Update applies a patch. Workers before Kafka 3.8 do not support PATCH, so they receive the complete configuration.
@@ -122,5 +122,5 @@ func (c Cluster) Update(ctx context.Context, connector string, patch, complete C
 }
 
 func configPath(connector string) string {
-	return "/connectors/" + url.PathEscape(connector) + "/config"
+	return pathOf(connector) + "/config"
 }
