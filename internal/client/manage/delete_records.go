@@ -135,7 +135,7 @@ func (op *Operation) isOnlyCompacted(topic string) bool {
 // DeleteRecords advances the log start offsets of a topic's partitions.
 func (op *Operation) DeleteRecords(name string, req DeleteRecords) (DeletedRecords, error) {
 	manager := op.Manager
-	_, topic, err := manager.FindTopic(op, name)
+	topic, err := op.TopicWithID(name, req.TopicID)
 	if err != nil {
 		return DeletedRecords{}, err
 	}

@@ -90,6 +90,7 @@ type DeleteRecords struct {
 	Offsets   []BeforeOffset  `json:"offsets,omitempty" doc:"Delete the records before these offsets."`
 
 	Partitions []int32 `json:"partitions,omitempty"`
+	TopicID    string  `json:"topicId,omitempty" doc:"If set, the request fails unless the topic still has this ID."`
 }
 
 // BeforeOffset is the new log start offset of a partition.

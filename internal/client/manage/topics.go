@@ -37,6 +37,20 @@ const (
 	schemasPartitionsWarning = "With more than one partition, the registry rejects all changes, and partitions cannot be removed."
 )
 
+// TopicWithID returns a topic. If id is set, it refuses one that has been re-created, whose offsets stand for other records.
+func (op *Operation) TopicWithID(name, id string) (*clusterinfo.Topic, error) {
+	if id == "" {
+		_, topic, err := op.Manager.FindTopic(op, name)
+		return topic, err
+	}
+
+	topic, err := op.Manager.CurrentTopic(op, name)
+	if err == nil && TopicID(topic.ID) != id {
+		return nil, failure.Invalid("topicId", "The topic has been deleted and created again. Reload the page.")
+	}
+	return topic, err
+}
+
 // TopicID formats a topic ID as the Kafka tools do. It returns "" for the zero ID.
 func TopicID(id [16]byte) string {
 	if id == [16]byte{} {

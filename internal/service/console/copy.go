@@ -24,7 +24,8 @@ import (
 
 // resend produces copies of existing records.
 func (c *call) resend(in view.Resend) (records.Produced, error) {
-	cluster, _, from, err := c.findTopic()
+	cluster := c.cluster
+	from, err := c.TopicWithID(c.pathValue("topic"), in.TopicID)
 	if err != nil {
 		return records.Produced{}, err
 	}

@@ -208,6 +208,27 @@ func TestProduceChecks(t *testing.T) {
 	w.rejected("POST", "topics/tiny/messages", binary, 413, "MESSAGE_TOO_LARGE")
 }
 
+func TestOffsetsOfAnEarlierTopicAreRefused(t *testing.T) {
+	w := newTestEnv(t)
+	w.topic("a", 1)
+	w.fill("a", 1, 3, strconv.Itoa)
+
+	current := get[struct{ ID string }](w, "GET", "topics/a", nil).ID
+	for _, test := range []struct {
+		id   string
+		want int
+	}{{"AAAAAAAAAAAAAAAAAAAAAg", 400}, {current, 200}} {
+		if status, text := w.send("POST", "topics/a/messages/resend", view.Resend{
+			Messages: []records.RecordRef{{Offset: 1}}, TopicID: test.id,
+		}); status != test.want {
+			t.Errorf("resending with ID %s: got %d %s, want %d", test.id, status, text, test.want)
+		}
+		if status, text := w.send("POST", "topics/a/delete-records", map[string]any{"all": true, "topicId": test.id}); status != test.want {
+			t.Errorf("deleting with ID %s: got %d %s, want %d", test.id, status, text, test.want)
+		}
+	}
+}
+
 func TestResendAndCopy(t *testing.T) {
 	w := newTestEnv(t)
 	w.topic("a", 3)

@@ -51,6 +51,7 @@ type Resend struct {
 	Messages  []records.RecordRef `json:"messages"`
 	Topic     string              `json:"topic,omitempty" doc:"Destination topic. Default: the source topic."`
 	Partition *int32              `json:"partition,omitempty" doc:"Default: the partition for the key."`
+	TopicID   string              `json:"topicId,omitempty" doc:"If set, the request fails unless the source topic still has this ID."`
 }
 
 // CopyRange copies the records that match a query to another topic.
