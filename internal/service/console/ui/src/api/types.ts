@@ -751,6 +751,8 @@ export interface DeleteRecords {
   /** Delete the records before these offsets. */
   offsets?: BeforeOffset[];
   partitions?: number[];
+  /** If set, the request fails unless the topic still has this ID. */
+  topicId?: string;
 }
 
 export interface BeforeOffset {
@@ -1319,6 +1321,8 @@ export interface Resend {
   topic?: string;
   /** Default: the partition for the key. */
   partition?: number;
+  /** If set, the request fails unless the source topic still has this ID. */
+  topicId?: string;
 }
 
 export interface CopyRange {
