@@ -74,7 +74,7 @@ flow("the wait limit starts from the group's own", async (page, dialog) => {
   await visit(page, "groups/clock", "clock");
   await choose(page, "Set wait limit…");
   assert.equal(await field(dialog, "Limit").getAttribute("placeholder"), "10 minutes (default)");
-  await assertRefused(dialog, "Limit", "soon", "Enter a whole number of ms", "Save");
+  await assertRefused(dialog, "Limit", "30", "Enter a duration with its unit", "Save");
   await field(dialog, "Limit").fill("1h30m");
   await submit(dialog, "Save");
   await choose(page, "Set wait limit…");
@@ -106,6 +106,7 @@ flow("numbers can have separators, and a header needs a name", async (page) => {
   await field(form, "Copies").fill("1,000");
   await button(form, "Add header").click();
   await assertRefused(form, "Value of header", "t-1", "Enter a name for the header", /^Send/);
+  await assertRefused(form, "Header name", "trace ", "Remove the spaces", /^Send/);
   await field(form, "Header name").fill("trace");
   await button(form, "Send 1,000 records").click();
   await page.getByRole("status").getByText("1,000 records").first().waitFor();
@@ -127,6 +128,7 @@ flow("a quota is stored under the user's name, and is not replaced silently", as
   await field(dialog, "Produce rate").fill("10 MiB/s");
   await field(dialog, "Request time").fill("50%");
   await assertRefused(dialog, "User name", "shopper, bob", "Enter one name", "Save");
+  await assertRefused(dialog, "User name", "User:*", "Leave this field empty for the default.", "Save");
   await field(dialog, "User name").fill("User:shopper ");
   await submit(dialog, "Save");
   await button(page, "Edit quotas of user shopper").waitFor();
@@ -176,4 +178,76 @@ flow("configs show their true defaults, and follow the deletion protection", asy
   await choose(page, "Remove protection…");
   await submit(dialog, "Remove");
   await row.getByText("true", { exact: true }).waitFor({ state: "detached" });
+});
+
+flow("a space that is typed stays in the name", async (page, dialog) => {
+  await visit(page, "topics/hours/groups", "hours");
+  await page.getByRole("button", { name: /^Set group offsets/ }).click();
+  await field(dialog, "Group").pressSequentially("my group");
+  await submit(dialog, "Set");
+  assert.match(await run("consumer-groups", ["--list"]), /^my group$/m);
+
+  await visit(page, "topics", "Topics");
+  await page.getByRole("button", { name: /^Create topic/ }).click();
+  await field(dialog, "Name").pressSequentially("my topic");
+  await dialog.getByText("A topic name can contain only").waitFor();
+});
+
+/** Leaves the dry runs unanswered until the returned function is called, as if the user had clicked before the next one. */
+async function holdPreview(page) {
+  let release;
+  const released = new Promise((resolve) => {
+    release = resolve;
+  });
+  await page.route(/dryRun=true/, (route) => released.then(() => route.continue()));
+  return release;
+}
+
+const produce = (topic, records) => run("console-producer", ["--topic", topic], Array(records).fill("x"));
+
+flow("a reset follows the group, and does what its preview shows", async (page, dialog) => {
+  await commit(10);
+  await visit(page, "groups/clock", "clock");
+  await button(page, "Reset offsets…").click();
+  await field(dialog, "Reset to").selectOption("latest");
+  await dialog.getByText("28 will be skipped").waitFor();
+  const release = await holdPreview(page);
+  await commit(12);
+  await button(dialog, "Reset").click();
+  await dialog.getByText("The group has moved on").waitFor();
+
+  release();
+  await dialog.getByText("24 will be skipped").waitFor();
+  await holdPreview(page);
+  await produce("hours", 5);
+  await submit(dialog, "Reset");
+  await page.getByText("and 24 skipped").first().waitFor();
+});
+
+flow("no more records are deleted than the preview shows", async (page, dialog) => {
+  await run("topics", ["--create", "--topic", "growing", "--partitions", "1"]);
+  await produce("growing", 3);
+  await visit(page, "topics/growing", "growing");
+  await choose(page, "Delete records…");
+  await field(dialog, "Delete").selectOption("all");
+  await dialog.getByText("3 records").waitFor();
+  await produce("growing", 4);
+  await dialog.getByText("7 records").waitFor();
+  await holdPreview(page);
+  await produce("growing", 5);
+  await submit(dialog, "Delete");
+  assert.match(await run("get-offsets", ["--topic", "growing", "--time", "earliest"]), /growing:0:7\b/);
+});
+
+flow("editing a subscription keeps an outside change to another field", async (page, dialog) => {
+  const alter = (metrics) => run("client-metrics", ["--alter", "--name", "s", "--metrics", metrics, "--interval", "1000"]);
+  await alter("before.");
+  await visit(page, "client-metrics", "Client metrics");
+  await button(page, "Edit s").click();
+  await assertRefused(dialog, "Clients", "client_id=a{1,3}", "A pattern cannot contain a comma.", "Save");
+  await field(dialog, "Clients").fill("");
+  await field(dialog, "Interval (ms)").fill("5s");
+  await alter("outside.");
+  await submit(dialog, "Save");
+  await page.getByRole("row", { name: /outside\..*5 s/ }).waitFor();
 });

@@ -8,10 +8,10 @@ after(close);
 
 const flow = (name, steps) => test(name, { timeout: 180_000 }, (t) => withPage(t, {}, (page) => steps(page, page.getByRole("dialog"))));
 
-async function post(path, body) {
+async function post(path, body, method = "POST") {
   const { defaultCluster } = await (await fetch(`${base}/api/v1/meta`)).json();
   const response = await fetch(`${base}/api/v1/clusters/${defaultCluster}/${path}`, {
-    method: "POST",
+    method,
     headers: { "Content-Type": "application/json" },
     body: JSON.stringify(body),
   });
@@ -48,6 +48,33 @@ flow("purging a compacted topic is predicted to fail, and is reported as a failu
   await dialog.getByRole("button", { name: "Purge" }).click();
   await dialog.getByRole("table", { name: "Result for each partition" }).getByText(reason).waitFor();
   assert.match(await page.locator("[role=status][aria-live]").last().textContent(), /^\s*Failed 0 records deleted.*compact/);
+});
+
+flow("a record is not sent without a schema that the form has yet to see", async (page) => {
+  await createTopic("sudden-schema");
+  // The polls are never repeated in a page that is not visible.
+  await page.addInitScript(() => Object.defineProperty(document, "visibilityState", { value: "hidden" }));
+  const loaded = page.waitForResponse(/sudden-schema\/subjects/);
+  await visit(page, "topics/sudden-schema/messages?produce=1", "sudden-schema");
+  await loaded;
+  await valueField(page).fill('{"id":7}');
+  await post("subjects/sudden-schema-value/versions", { type: "AVRO", schema });
+  await send(page);
+  await page.getByText("Nothing was sent, because the topic has a new schema.").waitFor();
+  await produceForm(page).getByRole("group", { name: "Value schema" }).waitFor();
+  assert.match(await run("get-offsets", ["--topic", "sudden-schema"]), /sudden-schema:0:0/);
+});
+
+flow("the default compatibility starts from the registry's", async (page, dialog) => {
+  await visit(page, "schemas", "Schemas");
+  const open = page.getByRole("button", { name: "Default compatibility: BACKWARD" });
+  await open.waitFor();
+  await post("schema-registry/config", { compatibility: "NONE" }, "PATCH");
+  await open.click();
+  await dialog.getByLabel("Compatibility level").selectOption("BACKWARD");
+  await dialog.getByRole("button", { name: "Save" }).click();
+  await dialog.waitFor({ state: "hidden" });
+  await open.waitFor();
 });
 
 flow("a draft from before a schema was registered is serialized with it", async (page) => {

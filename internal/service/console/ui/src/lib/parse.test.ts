@@ -3,7 +3,20 @@ import { test } from "node:test";
 import { parseThrottle, throttleText } from "../pages/brokers/throttleInput.ts";
 import { formatQuota, quotaKeys, quotaValue } from "../pages/quotas/quotas.ts";
 import { ago, bytes, count, duration, exactTime, recent, retention, time } from "./format.ts";
-import { configValue, maxLong, parseAge, parseCount, parseMs, parseName, parsePrincipal, parseSigned, parseUser, read } from "./parse.ts";
+import {
+  configValue,
+  maxLong,
+  parseAge,
+  parseCount,
+  parseId,
+  parseMs,
+  parseName,
+  parsePrincipal,
+  parseSigned,
+  parseTopicPattern,
+  parseUser,
+  read,
+} from "./parse.ts";
 import { parseTime } from "./parseTime.ts";
 import { formatAmount } from "./units.ts";
 
@@ -50,7 +63,16 @@ for (const name of ["UTC", "Asia/Kathmandu", ...zonesWithChanges]) {
       for (const ms of [...samples(3e12, false).map((n) => n + 1e12), ...changes]) {
         const iso = new Date(ms).toISOString();
         const [local, utc = local] = exactTime(ms).split(/ \(.*\), which is /);
-        const withZone = [time(ms, "UTC"), local!, utc!, iso, iso.replace("Z", "123456Z"), iso.replace(".", ","), String(ms)];
+        const withZone = [
+          time(ms, "UTC"),
+          exactTime(ms),
+          local!,
+          utc!,
+          iso,
+          iso.replace("Z", "123456Z"),
+          iso.replace(".", ","),
+          String(ms),
+        ];
         for (const zone of ["local", "UTC"] as const)
           for (const text of [time(ms, zone), ...withZone]) assert.equal(parseTime(text, zone).value, String(ms), `${text} in ${zone}`);
         assert.equal(parseTime(recent(ms, "UTC", ms), "UTC", ms).value, String(ms - (ms % 1000)));
@@ -80,6 +102,7 @@ test("a time is understood or refused, never adjusted", () => {
       ["2027-01-05 13:00 AM", /does not exist/],
       ["2027-03-14 02:30", /clocks went forward/],
       ["2027-11-07 01:30", /Add -04:00 or -05:00/],
+      ["2027-01-05 02:00:00 -05:00 (America/New_York), which is 2027-01-05 06:00:00 UTC", /two different times/],
       ["1969-01-01 00:00", /after 1970/],
       ["2027-01-05", /Enter a date and a time/],
       ["2027-01-05 06:3", /Enter a date and a time/],
@@ -157,6 +180,10 @@ test("a name is trimmed or refused", () => {
   for (const text of ["Group:Domain Admins", "User:CN=shop,O=Example", "User:*", "Service:billing"])
     assert.equal(parsePrincipal(text).value, text);
   for (const text of ["shopper, bob", "User:shopper,User:bob", "User:", "shop\u200bper"]) assert.ok(parsePrincipal(text).error, text);
+  for (const text of ["User:a User:b", "a b", "User:User:a", "User:CN=a,User:CN=b"]) assert.ok(parsePrincipal(text).error, text);
+  for (const text of ["a,b", "my group"]) assert.equal(parseId(text).value, text);
+  for (const text of ["*", "orders.v1_a-"]) assert.equal(parseTopicPattern(text).value, text);
+  for (const text of ["orders payments", "a;b", "a\u200b", "orders*"]) assert.ok(parseTopicPattern(text).error, text);
   assert.ok(parseUser("Group:staff").error);
   assert.deepEqual(read("  ", parseName), {});
 });

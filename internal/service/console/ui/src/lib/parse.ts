@@ -70,20 +70,32 @@ export const parseAge: Parser = (text) => {
   return value && Number(value) >= 0 ? { value } : { error };
 };
 
-/** Parses the name of one thing. Only a certificate's distinguished name, such as CN=shop,O=Example, can have commas. */
-export const parseName: Parser = (text) => {
+const notAList = "Enter one name, not a list.";
+
+/** Parses an ID that a client chooses, such as a group's, which can have commas and spaces. */
+export const parseId: Parser = (text) => {
   if (/\p{C}/u.test(text)) return { error: "The name contains an invisible character." };
-  return /[,;]/.test(text) && !text.includes("=") ? { error: "Enter one name, not a list." } : { value: text };
+  return { value: text, meaning: /[,;\s]/.test(text) ? "This is one name, not a list" : undefined };
 };
+
+/** Parses the name of one thing. Only a certificate's distinguished name, such as CN=shop,O=Example, can have commas. */
+export const parseName: Parser = (text) => (/[,;]/.test(text) && !text.includes("=") ? { error: notAList } : parseId(text));
+
+/** Parses the topic of an ACL: a name, a prefix or *. */
+export const parseTopicPattern: Parser = (text) =>
+  /^(\*|[\w.-]+)$/.test(text) ? { value: text } : { error: 'A topic name can contain only letters, digits, ".", "_" and "-".' };
 
 /** Parses a principal. A bare name is that of a user. */
 export const parsePrincipal: Parser = (text) => {
   const [, type = "", name = ""] = /^(?:(user|group|role)\s*:\s*)?(.*)$/is.exec(text)!;
   if (!name) return { error: `Enter a name after ${text}` };
-  const { error } = parseName(name);
+  const { error, meaning } = parseName(name);
   if (error) return { error };
+  // An input joins pasted lines with spaces.
+  if (/(^|[\s,;])(user|group|role)\s*:/i.test(name)) return { error: notAList };
+  if (/\s/.test(name) && !/[:=]/.test(text)) return { error: `${notAList} For a name with a space, enter User:${name}` };
 
-  if (type) return { value: `${type[0]!.toUpperCase()}${type.slice(1).toLowerCase()}:${name}` };
+  if (type) return { value: `${type[0]!.toUpperCase()}${type.slice(1).toLowerCase()}:${name}`, meaning };
   return { value: name.includes(":") ? name : `User:${name}` }; // an authorizer can have other types
 };
 

@@ -11,6 +11,12 @@ export function parseTime(text: string, zone: Zone, now = Date.now()): Parsed {
   const at = (ms: number) => (ms < 0 ? { error: "Enter a time after 1970." } : { value: String(ms), meaning: exactTime(ms) });
   if (/^\d{13}$/.test(text)) return at(Number(text));
 
+  const [local, inUtc] = text.split(/ \(\S+\), which is /); // as exactTime() prints it
+  if (inUtc) {
+    const parsed = parseTime(local!, zone);
+    return parsed.value === parseTime(inUtc, zone).value ? parsed : { error: "These are two different times. Enter one of them." };
+  }
+
   const isToday = /^\d\d:\d\d:\d\d$/.test(text); // as recent() prints it
   const match = pattern.exec(isToday ? `${time(now, zone).slice(0, 10)} ${text}` : text);
   if (!match) return { error: "Enter a date and a time, such as 2026-12-31 23:59 or 2026-12-31T23:59:00Z." };

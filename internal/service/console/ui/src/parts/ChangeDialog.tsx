@@ -32,6 +32,10 @@ interface Props<T extends Outcome> {
   confirm?: string;
   /** For a form whose change may be harmless or not: the user must accept the risks that the server finds on submission. */
   checkRisks?: boolean;
+  /** Repeats the dry run while the dialog is open, which must be cheap. The action needs a preview. */
+  live?: boolean;
+  /** Returns the body to submit, or a promise of it, in place of the change's. It can name exactly what the preview shows. */
+  finalBody?: (preview: T | undefined) => unknown;
   onClose: () => void;
   /** Also called if some items have failed. The dialog then stays open and lists the result for each. */
   onDone?: (result: T) => void;
@@ -56,7 +60,7 @@ const transientCodes = ["UNREACHABLE", "TIMED_OUT", "INTERNAL", "CLUSTER_OFFLINE
 export const rejected = (dryRun: DryRun<Done & { blocked?: string }>) =>
   Boolean(dryRun.result?.blocked) || (dryRun.error !== undefined && !transientCodes.includes(dryRun.error.code));
 
-/** The retry interval of a rejected dry run. It may succeed later, for example after a group's members leave. */
+/** The interval of a live dry run, and of a rejected one, which may succeed later, for example after a group's members leave. */
 const retryMs = 2000;
 
 /** Returns the server's validation error for a request field, if any. */
@@ -65,7 +69,7 @@ export function fieldError(dryRun: DryRun<Done>, field: string): string | undefi
 }
 
 /** Sends a debounced dry run whenever the change is modified. */
-export function useDryRun<T extends Done>(change: Change | undefined): DryRun<T> {
+export function useDryRun<T extends Done>(change: Change | undefined, live = false): DryRun<T> {
   const [dryRun, setDryRun] = useState<DryRun<T>>({});
   // Callers pass a new object on each render, so the effect depends on its JSON.
   const key = change ? JSON.stringify(change) : "";
@@ -86,7 +90,10 @@ export function useDryRun<T extends Done>(change: Change | undefined): DryRun<T>
       );
       if (stop.signal.aborted) return;
       setDryRun({ ...outcome, of: key });
-      if (rejected(outcome) && !outcome.error?.denied) timer = window.setTimeout(() => void send(), retryMs);
+      if ((live || rejected(outcome)) && !outcome.error?.denied) repeat();
+    };
+    const repeat = () => {
+      timer = window.setTimeout(() => (document.hidden ? repeat() : void send()), retryMs);
     };
 
     timer = window.setTimeout(() => void send(), 200);
@@ -94,7 +101,7 @@ export function useDryRun<T extends Done>(change: Change | undefined): DryRun<T>
       clearTimeout(timer);
       stop.abort();
     };
-  }, [key]);
+  }, [key, live]);
 
   return dryRun;
 }
@@ -125,7 +132,7 @@ export function ChangeDialog<T extends Outcome = Done>(props: Props<T>) {
     };
   }, []);
 
-  const latest = useDryRun<T>(failed ? undefined : props.change);
+  const latest = useDryRun<T>(failed ? undefined : props.change, props.live);
   const predicted = itemsOf(latest.result ?? {}).filter((item) => !item.ok);
   const problem = submitError ?? latest.error;
   const dryRun = { ...latest, error: problem };
@@ -133,7 +140,8 @@ export function ChangeDialog<T extends Outcome = Done>(props: Props<T>) {
   const accepts = (all: string[]) => all.every((risk) => accepted.includes(risk));
 
   // A destructive change must be the one that its preview shows.
-  const previewed = !props.danger || typeof props.children !== "function" || latest.of === changeKey;
+  const hasPreview = latest.of === changeKey && (!props.live || latest.result !== undefined);
+  const previewed = !props.danger || typeof props.children !== "function" || hasPreview;
   const nameTyped = !props.confirm || typed.trim() === props.confirm.trim();
   const risksAccepted = !props.checkRisks || accepts(risks);
   const confirmed = previewed && nameTyped && risksAccepted;
@@ -152,7 +160,8 @@ export function ChangeDialog<T extends Outcome = Done>(props: Props<T>) {
         if (!accepts(currentRisks)) return setRisksOnSubmit(currentRisks);
       }
 
-      const result = await request<T>(props.change.method, props.change.path, {}, props.change.body);
+      const body = props.finalBody ? await props.finalBody(latest.result) : props.change.body;
+      const result = await request<T>(props.change.method, props.change.path, {}, body);
       announce(result);
       props.onDone?.(result);
       if (itemsOf(result).every((item) => item.ok)) props.onClose();

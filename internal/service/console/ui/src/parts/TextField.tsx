@@ -35,3 +35,23 @@ export function TextField({ label, hint, input, error, ...rest }: Props) {
     </Field>
   );
 }
+
+type TrimmedProps = Omit<ComponentProps<"input">, "onChange"> & { value: string; onChange: (value: string) => void };
+
+/** An input that reports its text trimmed. It shows the text as typed, or a space between two words would be lost. */
+export function TrimmedInput({ value, onChange, ...rest }: TrimmedProps) {
+  const [text, setText] = useState(value);
+  return (
+    <input
+      className="input"
+      autoComplete="off"
+      spellCheck={false}
+      {...rest}
+      value={text.trim() === value ? text : value}
+      onChange={(e) => {
+        setText(e.target.value);
+        onChange(e.target.value.trim());
+      }}
+    />
+  );
+}

@@ -3,6 +3,7 @@ import { get } from "../api/client.ts";
 import type { TopicPage } from "../api/types.ts";
 import { api, useCluster } from "../lib/cluster.ts";
 import { useLoad } from "../lib/load.ts";
+import { TrimmedInput } from "./TextField.tsx";
 
 interface Props {
   value: string;
@@ -24,15 +25,7 @@ export function TopicInput({ value, onChange, first = [], ...input }: Props) {
 
   return (
     <>
-      <input
-        {...input}
-        className="input"
-        list={list}
-        autoComplete="off"
-        spellCheck={false}
-        value={value}
-        onChange={(e) => onChange(e.target.value.trim())}
-      />
+      <TrimmedInput {...input} list={list} value={value} onChange={onChange} />
       <datalist id={list}>
         {names.map((n) => (
           <option key={n} value={n} />

@@ -1,4 +1,3 @@
-import { useState } from "react";
 import { get } from "../../api/client.ts";
 import type { Access, ACLOperation, ACLResource, AccessVerdict } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
@@ -10,6 +9,7 @@ import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
+import { TrimmedInput } from "../../parts/TextField.tsx";
 import { hostLabel, resourceNames, resources } from "./resources.ts";
 
 /** Shows which principals are authorized for an operation, and why. The topic prop fixes the resource. */
@@ -74,30 +74,10 @@ export function AccessCheck({ topic }: { topic?: string }) {
   );
 }
 
-/** An input that reports its text trimmed. It keeps its own copy, so that spaces can be typed, and value only sets the initial one. */
-function TrimmedField({
-  label,
-  hint,
-  value,
-  onChange,
-}: {
-  label: string;
-  hint?: string;
-  value: string;
-  onChange: (value: string) => void;
-}) {
-  const [text, setText] = useState(value);
+function TrimmedField({ label, hint, ...input }: { label: string; hint?: string; value: string; onChange: (value: string) => void }) {
   return (
     <Field label={label} hint={hint}>
-      <input
-        className="input"
-        autoComplete="off"
-        value={text}
-        onChange={(e) => {
-          setText(e.target.value);
-          onChange(e.target.value.trim());
-        }}
-      />
+      <TrimmedInput {...input} />
     </Field>
   );
 }

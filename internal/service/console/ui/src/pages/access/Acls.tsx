@@ -4,7 +4,7 @@ import type { ACL, ACLOperation, ACLPage, ACLResource } from "../../api/types.ts
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
-import { parseName, parsePrincipal, valid } from "../../lib/parse.ts";
+import { parseId, parseName, parsePrincipal, parseTopicPattern, valid } from "../../lib/parse.ts";
 import { useQuery } from "../../lib/url.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
@@ -142,7 +142,6 @@ const columns = (denied: string | undefined, remove: (a: ACL) => void): Column<A
 function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }) {
   const { id } = useCluster();
   const principal = useInput(parsePrincipal);
-  const name = useInput(parseName);
   const host = useInput(parseName);
   const [acl, setAcl] = useState<Omit<ACL, "principal" | "name" | "host">>({
     resource: "TOPIC",
@@ -150,6 +149,7 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
     operation: "READ",
     permission: "ALLOW",
   });
+  const name = useInput(acl.resource === "TOPIC" ? parseTopicPattern : parseId);
 
   const update = (patch: Partial<ACL>) => setAcl({ ...acl, ...patch });
   // The operation and pattern type that were selected may not apply to the new resource.

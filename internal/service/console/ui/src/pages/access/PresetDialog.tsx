@@ -1,7 +1,7 @@
 import { useState } from "react";
 import type { ACLPattern, ACLPreset, ACLPresetResult } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
-import { type Parser, parseName, parsePrincipal, valid } from "../../lib/parse.ts";
+import { parseId, parseName, parsePrincipal, type Parser, parseTopicPattern, valid } from "../../lib/parse.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Check, Field } from "../../parts/Field.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
@@ -29,12 +29,13 @@ export function PresetDialog({ initial, onClose, onDone }: { initial?: Partial<P
   const update = (patch: Partial<PresetForm>) => setForm({ ...form, ...patch });
 
   const input = (name: TextName, parse: Parser) => inputOf(form[name], (text) => update({ [name]: text }), parse);
+  const topics = form.topics.split(/[\s,]+/).filter(Boolean);
   const inputs = {
     principal: input("principal", parsePrincipal),
     host: input("host", parseName),
-    topics: input("topics", (value) => ({ value })),
-    group: input("group", parseName),
-    transactionalId: input("transactionalId", parseName),
+    topics: input("topics", () => topics.map(parseTopicPattern).find((topic) => topic.error) ?? {}),
+    group: input("group", parseId),
+    transactionalId: input("transactionalId", parseId),
   };
 
   const producer = form.role !== "consumer";
@@ -45,12 +46,12 @@ export function PresetDialog({ initial, onClose, onDone }: { initial?: Partial<P
     principal: inputs.principal.value ?? "",
     host: inputs.host.value ?? "",
     pattern: form.pattern,
-    topics: form.topics.split(/[\s,]+/).filter(Boolean),
+    topics,
     ...(consumer ? { group: inputs.group.value } : {}),
     ...(producer ? { transactionalId: inputs.transactionalId.value, idempotent: form.idempotent } : {}),
   };
   const rolesReady = (!consumer || body.group) && (!producer || valid(inputs.transactionalId));
-  const ready = body.principal && body.topics.length > 0 && valid(inputs.host) && rolesReady;
+  const ready = body.principal && body.topics.length > 0 && valid(inputs.host, inputs.topics) && rolesReady;
 
   return (
     <ChangeDialog<ACLPresetResult>

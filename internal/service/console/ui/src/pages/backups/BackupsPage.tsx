@@ -13,6 +13,7 @@ import { Page, Section, Show } from "../../parts/Page.tsx";
 import { Empty, Facts, PlainTable } from "../../parts/Plain.tsx";
 import { sameInEveryRow } from "../../parts/Sorting.tsx";
 import { type Level, Note, Status } from "../../parts/Status.tsx";
+import { TrimmedInput } from "../../parts/TextField.tsx";
 import { Job, RestoreProgress } from "./Progress.tsx";
 import { deniedByBrokers, Topics } from "./Topics.tsx";
 
@@ -188,7 +189,7 @@ function CreateDialog({ onClose, onDone }: { onClose: () => void; onDone: () => 
         <>
           <p>The backup uploads what has changed since the previous one. Clients are not interrupted.</p>
           <Field label="Name" hint="Optional. A named backup is kept until you delete it." error={fieldError(dryRun, "name")}>
-            <input className="input" data-first autoComplete="off" value={name} onChange={(e) => setName(e.target.value.trim())} />
+            <TrimmedInput data-first value={name} onChange={setName} />
           </Field>
         </>
       )}

@@ -13,6 +13,7 @@ import { Section, Show } from "../../parts/Page.tsx";
 import { Facts, PlainTable } from "../../parts/Plain.tsx";
 import { sameInEveryRow } from "../../parts/Sorting.tsx";
 import { Note } from "../../parts/Status.tsx";
+import { TrimmedInput } from "../../parts/TextField.tsx";
 
 const maxRows = 100;
 
@@ -138,7 +139,7 @@ function RestoreDialog({ topic, onClose, onDone }: { topic: BackupTopic; onClose
             {time(topic.backup.at, zone)} are not recovered.
           </p>
           <Field label="Name of the new topic" hint="It must not be in use" error={fieldError(dryRun, "as")}>
-            <input className="input" data-first autoComplete="off" value={as} onChange={(e) => setAs(e.target.value.trim())} />
+            <TrimmedInput data-first value={as} onChange={setAs} />
           </Field>
           <Check label="Also restore the committed offsets of groups without members" checked={withOffsets} onChange={setWithOffsets} />
           {dryRun.result && <Facts facts={dryRun.result.facts.map((f) => [f.label, f.value])} />}

@@ -1,9 +1,11 @@
-import { useEffect, useState } from "react";
-import { ApiError, post } from "../../api/client.ts";
+import { useState } from "react";
+import { post } from "../../api/client.ts";
 import { useLive } from "../../api/live.ts";
 import type { BrokerList, Plan, Reassign, Reassigned } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
+import { useDebounced } from "../../lib/debounce.ts";
 import { bytes, plural } from "../../lib/format.ts";
+import { useLoad } from "../../lib/load.ts";
 import { parseCount, valid } from "../../lib/parse.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { CopyButton } from "../../parts/Command.tsx";
@@ -14,6 +16,9 @@ import { TextField, useInput } from "../../parts/TextField.tsx";
 import { ThrottleField } from "./Throttle.tsx";
 import { parseThrottle } from "./throttleInput.ts";
 
+/** Somebody else may move the replicas while the dialog is open. */
+const planIntervalMs = 2000;
+
 /** Previews and executes a plan that distributes topics evenly across brokers. */
 export function ReassignDialog({ onClose }: { onClose: () => void }) {
   const { id } = useCluster();
@@ -22,8 +27,6 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
   const [excluded, setExcluded] = useState<ReadonlySet<number>>(new Set());
   const factor = useInput(parseCount);
   const limit = useInput(parseThrottle);
-  const [plan, setPlan] = useState<Plan>();
-  const [error, setError] = useState<ApiError>();
 
   const topics = topicsText.split(/[\s,]+/).filter(Boolean);
   const query = {
@@ -32,26 +35,15 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
     replicationFactor: Number(factor.value) || undefined,
   };
 
-  // The effect reads the query from key, because the query object is new in every render.
   const key = topics.length > 0 && valid(factor) ? JSON.stringify(query) : "";
-  useEffect(() => {
-    // The plan of the previous query must not be submitted while the next one loads.
-    setPlan(undefined);
-    setError(undefined);
-    if (!key) return;
-
-    const abort = new AbortController();
-    const timer = setTimeout(() => {
-      post<Plan>(api(id, "/reassignments/plan"), JSON.parse(key), {}, abort.signal).then(
-        setPlan,
-        (e: unknown) => !abort.signal.aborted && setError(ApiError.of(e)),
-      );
-    }, 300);
-    return () => {
-      clearTimeout(timer);
-      abort.abort();
-    };
-  }, [id, key]);
+  // The plan of the previous query must not be submitted while the user types, or while the next one loads.
+  const settled = useDebounced(key) === key ? key : "";
+  const { data, error } = useLoad(
+    settled,
+    async (signal) => (settled ? post<Plan>(api(id, "/reassignments/plan"), query, {}, signal) : undefined),
+    planIntervalMs,
+  );
+  const plan = error ? undefined : data;
 
   const body: Reassign | undefined = plan && {
     partitions: plan.partitions.map((p) => ({ topic: p.topic, partition: p.partition, replicas: p.after })),

@@ -125,7 +125,7 @@ function Editor({ connect, connector, plugins, stored, onClose, onDone }: Props 
   const invalid = fields.filter((f) => f.errors.length > 0);
   const errorOf = (name: string) => invalid.find((f) => f.name === name)?.errors.join(" ");
   // Every edit replaces the config object, so the outcome is shown only until the next edit.
-  const outcome = validation?.of === config && !validation.quiet && !error ? validation.result : undefined;
+  const outcome = validation?.of === config && !validation.quiet && !error && !json?.error ? validation.result : undefined;
 
   const pluginLabels = new Map(plugins.map((p) => [p.class, `${p.class.split(".").at(-1)} (${p.type})`]));
   const blocked = busy || !plugin || json?.error !== undefined;

@@ -3,13 +3,14 @@ import { get, seg } from "../../api/client.ts";
 import type { WaitLimit } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { useLoad } from "../../lib/load.ts";
-import { parseMs, valid } from "../../lib/parse.ts";
+import { parseMs, valid, withUnit } from "../../lib/parse.ts";
 import { formatAmount } from "../../lib/units.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { inputOf, TextField } from "../../parts/TextField.tsx";
 
 const configKey = "lag.warning.ms";
+const parseLimit = withUnit(parseMs, "Enter a duration with its unit, such as 30s or 2h.");
 
 /** Sets how long a record may wait for a group before the group is late. */
 export function LimitDialog({ group, onClose }: { group: string; onClose: () => void }) {
@@ -20,7 +21,7 @@ export function LimitDialog({ group, onClose }: { group: string; onClose: () => 
 
   const current = loaded.data;
   const currentText = formatAmount(current?.value, "ms") ?? current?.value ?? "";
-  const limit = inputOf(typed ?? (current?.own ? currentText : ""), setTyped, parseMs);
+  const limit = inputOf(typed ?? (current?.own ? currentText : ""), setTyped, parseLimit);
   const body = limit.value ? { set: { [configKey]: limit.value } } : { unset: [configKey] };
 
   return (

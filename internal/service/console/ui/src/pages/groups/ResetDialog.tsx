@@ -4,7 +4,7 @@ import type { Group, Reset, ResetResult, ResetTo } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count, exactTime, plural, type Zone } from "../../lib/format.ts";
 import { amount } from "../../lib/order.ts";
-import { type Parsed, parseAge, parseOffset, parseSigned, valid } from "../../lib/parse.ts";
+import { parseAge, type Parsed, parseId, parseOffset, parseSigned, valid } from "../../lib/parse.ts";
 import { parseTime } from "../../lib/parseTime.ts";
 import { useSettings } from "../../lib/settings.ts";
 import { ChangeDialog, fieldError, type DryRun } from "../../parts/ChangeDialog.tsx";
@@ -46,14 +46,14 @@ interface Props {
 /** Previews and resets a group's committed offsets. */
 export function ResetDialog({ group: existing, topic: initialTopic = "", onClose, onDone }: Props) {
   const { id } = useCluster();
-  const [groupId, setGroupId] = useState("");
+  const groupId = useInput(parseId);
   const [to, setTo] = useState<ResetTo>("earliest");
   const [topic, setTopic] = useState(initialTopic);
   const partitions = useInput(parsePartitionList);
   const { zone } = useSettings();
   const value = useInput((text) => parseTarget(to, text, zone));
 
-  const group = existing?.name ?? groupId;
+  const group = existing?.name ?? groupId.value;
   const topics = [...new Set(existing?.offsets.map((o) => o.topic))];
   const reset = takesValue(to) ? value.value : { to };
   // A list names its own partitions. The fields that do not apply are hidden.
@@ -67,25 +67,17 @@ export function ResetDialog({ group: existing, topic: initialTopic = "", onClose
       action={existing ? "Reset" : "Set"}
       danger
       wide
+      live
       onClose={onClose}
       onDone={onDone}
-      fields={valueFields}
-      change={body && { method: "POST", path: api(id, `/groups/${seg(group)}/reset`), body }}
+      fields={takesValue(to) ? valueFields : []}
+      change={body && { method: "POST", path: api(id, `/groups/${seg(group!)}/reset`), body }}
+      finalBody={(preview) => planOf(preview!)}
     >
       {(dryRun) => (
         <>
           <div className="fields">
-            {!existing && (
-              <Field label="Group" hint="The group will be created if it does not exist">
-                <input
-                  className="input"
-                  data-first
-                  autoComplete="off"
-                  value={groupId}
-                  onChange={(e) => setGroupId(e.target.value.trim())}
-                />
-              </Field>
-            )}
+            {!existing && <TextField label="Group" hint="The group will be created if it does not exist" input={groupId} data-first />}
             {to !== "plan" && (
               <Field label="Topic" hint="Can be a topic that the group has not consumed yet">
                 <TopicInput
@@ -122,6 +114,12 @@ export function ResetDialog({ group: existing, topic: initialTopic = "", onClose
     </ChangeDialog>
   );
 }
+
+/** Returns the reset that a preview shows. The server refuses it if the group has committed other offsets since. */
+const planOf = ({ partitions }: ResetResult): Reset => ({
+  to: "plan",
+  offsets: partitions.map(({ topic, partition, before, after }) => ({ topic, partition, offset: after, from: before ?? undefined })),
+});
 
 /** The request fields whose errors are shown on the Value input. */
 const valueFields = ["offset", "shift", "durationMs", "fromGroup", "offsets"];

@@ -9,6 +9,7 @@ import { Field } from "../../parts/Field.tsx";
 import { Icon } from "../../parts/Icon.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
 import { Status } from "../../parts/Status.tsx";
+import { TrimmedInput } from "../../parts/TextField.tsx";
 import css from "./Learn.module.css";
 import { useProgress } from "./progress.ts";
 import { type Names, type Step, steps } from "./steps.tsx";
@@ -109,12 +110,7 @@ function CustomNames({ names, set }: { names: Names; set: (patch: Record<string,
       >
         {(["topic", "group", "key"] as const).map((field) => (
           <Field key={field} label={field}>
-            <input
-              className="input"
-              required
-              value={draft[field]}
-              onChange={(e) => setDraft({ ...draft, [field]: e.target.value.trim() })}
-            />
+            <TrimmedInput required value={draft[field]} onChange={(name) => setDraft({ ...draft, [field]: name })} />
           </Field>
         ))}
         <button type="submit" className="btn">

@@ -1,7 +1,7 @@
 import { useState } from "react";
 import type { Quota, QuotaChange, QuotaEntity, QuotaKey } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
-import { type Parser, parseName, parseUser, valid } from "../../lib/parse.ts";
+import { parseId, parseName, type Parser, parseUser, valid } from "../../lib/parse.ts";
 import { formatAmount } from "../../lib/units.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
@@ -28,7 +28,7 @@ const nameFields: Record<Part, { label: string; hint: string }> = {
 const orDefault =
   (parse: Parser): Parser =>
   (text) =>
-    text === "*" || text === "<default>" ? { error: "Leave this field empty for the default." } : parse(text);
+    ["*", "<default>"].includes(parse(text).value ?? "") ? { error: "Leave this field empty for the default." } : parse(text);
 
 interface Props {
   /** The quota to edit. Without one, the user names the entity. */
@@ -43,7 +43,7 @@ interface Props {
 export function QuotaDialog({ quota, all, onClose, onDone }: Props) {
   const { id } = useCluster();
   const [scope, setScope] = useState("User");
-  const names = { user: useInput(orDefault(parseUser)), clientId: useInput(orDefault(parseName)), ip: useInput(orDefault(parseName)) };
+  const names = { user: useInput(orDefault(parseUser)), clientId: useInput(orDefault(parseId)), ip: useInput(orDefault(parseName)) };
   const [edits, setEdits] = useState<Partial<Record<QuotaKey, string>>>({});
 
   const parts = scopes[scope] ?? [];

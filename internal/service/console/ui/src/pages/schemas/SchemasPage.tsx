@@ -109,7 +109,7 @@ export default function SchemasPage() {
       </Show>
       {dialog === "register" && <RegisterDialog onClose={() => setDialog(undefined)} />}
       {dialog === "compatibility" && (
-        <CompatibilityDialog current={registry?.compatibility} onClose={() => setDialog(undefined)} onDone={loaded.reload} />
+        <CompatibilityDialog current={registry?.compatibility} onClose={() => setDialog(undefined)} reload={loaded.reload} />
       )}
     </Page>
   );

@@ -1,4 +1,4 @@
-import { useState } from "react";
+import { useEffect, useState } from "react";
 import type { Compatibility, CompatibilityChange, SubjectDeletion } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
@@ -13,14 +13,16 @@ interface CompatibilityProps {
   current?: Compatibility;
   global?: Compatibility;
   onClose: () => void;
-  onDone: () => void;
+  reload: () => void;
 }
 
 /** Changes the compatibility level of a subject, or the global one. */
-export function CompatibilityDialog({ subject, current, global, onClose, onDone }: CompatibilityProps) {
+export function CompatibilityDialog({ subject, current, global, onClose, reload }: CompatibilityProps) {
   const { id } = useCluster();
   const initial = current ?? (subject ? undefined : "BACKWARD");
-  const [level, setLevel] = useState(initial);
+  const [chosen, setChosen] = useState<string>();
+  const level = ((chosen ?? initial) || undefined) as Compatibility | undefined;
+  useEffect(reload, [reload]); // the page may have been loaded long ago
 
   const path = subject ? `${subjectPath(id, subject)}/config` : api(id, "/schema-registry/config");
   const body: CompatibilityChange = { compatibility: level };
@@ -31,16 +33,12 @@ export function CompatibilityDialog({ subject, current, global, onClose, onDone 
       title={subject ? `Compatibility of ${subject}` : "Default compatibility"}
       action="Save"
       onClose={onClose}
-      onDone={onDone}
+      onDone={reload}
       waiting="Select another level."
       change={level === current ? undefined : { method: "PATCH", path, body }}
     >
       <Field label="Compatibility level" hint={effective && levels[effective]}>
-        <select
-          className="input"
-          value={level ?? ""}
-          onChange={(e) => setLevel((e.target.value || undefined) as Compatibility | undefined)}
-        >
+        <select className="input" value={level ?? ""} onChange={(e) => setChosen(e.target.value)}>
           {subject && <option value="">Default{global && ` (${global})`}</option>}
           {Object.keys(levels).map((name) => (
             <option key={name}>{name}</option>

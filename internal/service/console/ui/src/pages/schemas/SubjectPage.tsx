@@ -138,7 +138,7 @@ function LoadedSubject({ subject, tab, crumbs, reload }: { subject: Subject; tab
           current={subject.inherited ? undefined : subject.compatibility}
           global={subject.registry.compatibility}
           onClose={close}
-          onDone={reload}
+          reload={reload}
         />
       )}
       {(dialog === "version" || dialog === "subject") && (

@@ -1,5 +1,5 @@
 import { useState } from "react";
-import { seg } from "../../api/client.ts";
+import { get, seg } from "../../api/client.ts";
 import type { MetricsSubscription, Telemetry } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { duration } from "../../lib/format.ts";
@@ -11,7 +11,7 @@ import { Field } from "../../parts/Field.tsx";
 import { Section } from "../../parts/Page.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { sameInEveryRow } from "../../parts/Sorting.tsx";
-import { TextField, useInput } from "../../parts/TextField.tsx";
+import { TextField, TrimmedInput, useInput } from "../../parts/TextField.tsx";
 
 const newSubscription: MetricsSubscription = { name: "", metrics: ["*"], intervalMs: 30000, match: [] };
 
@@ -113,7 +113,7 @@ interface DialogProps {
 
 const entries = (text: string) =>
   text
-    .split(",")
+    .split(/,(?![^{]*})/) // not in a{1,3}
     .map((entry) => entry.trim())
     .filter(Boolean);
 
@@ -134,6 +134,13 @@ function SubscriptionDialog({ from: initial, taken, onClose, onDone }: DialogPro
   const body: MetricsSubscription = { name, metrics: entries(metrics), match: entries(match), intervalMs: Number(interval.value) };
   const complete = name && !exists && interval.value;
 
+  // The request replaces the subscription, so the fields that were not edited get their current values.
+  const withCurrent = async () => {
+    const { subscriptions } = await get<Telemetry>(api(id, "/telemetry"));
+    const edits = Object.entries(body).filter(([key, value]) => String(value) !== String(initial[key as keyof typeof body]));
+    return { ...body, ...subscriptions.find((s) => s.name === name), ...Object.fromEntries(edits) };
+  };
+
   return (
     <ChangeDialog
       title={initial.name ? `Edit ${initial.name}` : "Create subscription"}
@@ -142,12 +149,13 @@ function SubscriptionDialog({ from: initial, taken, onClose, onDone }: DialogPro
       onDone={onDone}
       fields={["name", "metrics", "match"]}
       change={complete ? { method: "POST", path: api(id, "/telemetry/subscriptions"), body } : undefined}
+      finalBody={initial.name ? withCurrent : undefined}
     >
       {(dryRun) => (
         <>
           {!initial.name && (
             <Field label="Name" error={exists ? "A subscription with this name exists." : fieldError(dryRun, "name")}>
-              <input className="input" data-first autoComplete="off" value={name} onChange={(e) => setName(e.target.value.trim())} />
+              <TrimmedInput data-first value={name} onChange={setName} />
             </Field>
           )}
           <Field

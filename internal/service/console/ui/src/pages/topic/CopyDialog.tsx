@@ -8,6 +8,7 @@ import { announce } from "../../lib/toast.ts";
 import { Dialog, DialogButtons } from "../../parts/Dialog.tsx";
 import { Check, Field } from "../../parts/Field.tsx";
 import { Note } from "../../parts/Status.tsx";
+import { TrimmedInput } from "../../parts/TextField.tsx";
 import { apiQuery, type View } from "./messageQuery.ts";
 
 /** Copies all records that match the current view to another topic. */
@@ -60,7 +61,7 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
       <form className="stack" onSubmit={(e) => void run(e)}>
         <p>All records that match the current partitions, start position, search and filter will be copied to another topic.</p>
         <Field label="Destination topic" hint="The topic must already exist">
-          <input className="input" data-first value={to} onChange={(e) => setTo(e.target.value.trim())} />
+          <TrimmedInput data-first value={to} onChange={setTo} />
         </Field>
         <Check label="Keep partition numbers" checked={keepPartition} onChange={setKeepPartition} />
         <Check label="Keep timestamps" checked={keepTimestamp} onChange={setKeepTimestamp} />

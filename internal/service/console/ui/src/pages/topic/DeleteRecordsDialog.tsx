@@ -23,6 +23,7 @@ export function DeleteRecordsDialog({ topic, onClose, onDone }: { topic: Topic; 
   const [chosen, setChosen] = useState("");
   const offset = useInput(parseOffset);
   const when = useInput((text) => parseTime(text, zone));
+  const [topicId] = useState(topic.id); // not updated, so that the server can tell if the topic is re-created
 
   const partition = mode === "offset" ? chosen || "0" : chosen; // an offset belongs to one partition
   const body = bodyOf(mode, partition, offset.value, when.value);
@@ -31,10 +32,12 @@ export function DeleteRecordsDialog({ topic, onClose, onDone }: { topic: Topic; 
       title={`Delete records from ${topic.name}`}
       action="Delete"
       danger
+      live
       onClose={onClose}
       onDone={onDone}
       fields={["offset"]}
-      change={body && { method: "POST", path: api(id, `/topics/${seg(topic.name)}/delete-records`), body }}
+      change={body && { method: "POST", path: api(id, `/topics/${seg(topic.name)}/delete-records`), body: { ...body, topicId } }}
+      finalBody={(preview) => ({ topicId, offsets: preview!.partitions.map((p) => ({ partition: p.partition, offset: p.to })) })}
     >
       {(dryRun) => (
         <>

@@ -41,9 +41,10 @@ export function ProduceForm({ topic, partitions, template, onSent }: Props) {
   const patch = (p: Partial<Draft>) => setDraft((d) => saveDraft(id, topic, { ...d, ...p }));
 
   // A schema may be registered while the form is open.
+  const getSubjects = (signal?: AbortSignal) => get<TopicSubjects>(api(id, `/topics/${seg(topic)}/subjects`), {}, signal);
   const loadedSubjects = useLoad(
     `topic-subjects/${id}/${topic}/${schemaRegistry}`,
-    async (signal) => (schemaRegistry ? get<TopicSubjects>(api(id, `/topics/${seg(topic)}/subjects`), {}, signal) : undefined),
+    async (signal) => (schemaRegistry ? getSubjects(signal) : undefined),
     schemaRegistry && !template ? subjectsIntervalMs : undefined,
   );
   const subjects = loadedSubjects.data;
@@ -80,10 +81,21 @@ export function ProduceForm({ topic, partitions, template, onSent }: Props) {
   const refusal = rejected(dryRun) && !inlineFields.includes(dryRun.error?.field ?? "") ? dryRun.error : undefined;
   const error = failure ?? (refusal && `${refusal.message} ${refusal.hint}`);
 
+  // The poll may have missed a new schema. A registry that is failing does not hold up the record.
+  const checkedBody = async () => {
+    const current = subjects && !template && !loadedSubjects.error ? await getSubjects().catch(() => undefined) : undefined;
+    if (!current || JSON.stringify(current) === subjectsJson) return body;
+
+    loadedSubjects.reload();
+    const updated = messagesOf(withDefaultSchemas(draft, current, Boolean(valueMessage)));
+    if (JSON.stringify(updated) === JSON.stringify(messages)) return body;
+    throw new ApiError("INVALID_REQUEST", "Nothing was sent, because the topic has a new schema.", "Check the record and send it again.");
+  };
+
   const submit = (e: FormEvent) => {
     e.preventDefault();
     const isRepeatedEdit = template !== undefined && sending; // an edited record is sent once
-    if (sendable && !isRepeatedEdit) send(body);
+    if (sendable && !isRepeatedEdit) send(checkedBody);
   };
   const onKeyDown = (e: KeyboardEvent<HTMLFormElement>) => {
     if (e.key !== "Enter") return;
@@ -170,7 +182,7 @@ const allSent = new Map<string, Promise<void>>();
 
 /** Sends requests one after the other, so that a fast typist neither loses records nor reorders them. A failure cancels those that wait. */
 function useSender(path: string, onSent: Props["onSent"]) {
-  const queue = useRef<Produce[]>([]).current;
+  const queue = useRef<(() => Promise<Produce>)[]>([]).current;
   const [sending, setSending] = useState(false);
   const [failure, setFailure] = useState<string>();
   const mounted = useRef(true);
@@ -185,7 +197,7 @@ function useSender(path: string, onSent: Props["onSent"]) {
     let problem = "";
     while (queue.length > 0 && !problem) {
       try {
-        const result = await post<Produced>(path, queue[0]);
+        const result = await post<Produced>(path, await queue[0]!());
         const reasons = describeFailures(itemsOf({ partitions: result.records })) || result.problem; // only the first records are listed
         if (result.failed > 0) problem = `${plural(result.failed, "record")} failed: ${reasons}`;
         onSent(result);
@@ -204,7 +216,7 @@ function useSender(path: string, onSent: Props["onSent"]) {
     setSending(false);
   };
 
-  const send = (body: Produce) => {
+  const send = (body: () => Promise<Produce>) => {
     queue.push(body);
     if (queue.length > 1) return; // the call that is in progress sends it
 

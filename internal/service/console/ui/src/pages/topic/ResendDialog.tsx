@@ -1,15 +1,18 @@
 import { useState } from "react";
-import type { Message, Produced, Resend } from "../../api/types.ts";
+import type { Message, Produced, Resend, Topic } from "../../api/types.ts";
 import { seg } from "../../api/client.ts";
+import { useLive } from "../../api/live.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
+import { TrimmedInput } from "../../parts/TextField.tsx";
 
 /** Produces a copy of a record to the same or another topic. */
 export function ResendDialog({ topic, message, onClose }: { topic: string; message: Message; onClose: () => void }) {
   const { id } = useCluster();
   const [target, setTarget] = useState(topic);
-  const body: Resend = { messages: [{ partition: message.partition, offset: message.offset }], topic: target };
+  const [topicId] = useState(useLive<Topic>({ kind: "topic", cluster: id, topic }).data?.id);
+  const body: Resend = { messages: [{ partition: message.partition, offset: message.offset }], topic: target, topicId };
   return (
     <ChangeDialog<Produced>
       title="Resend record"
@@ -19,7 +22,7 @@ export function ResendDialog({ topic, message, onClose }: { topic: string; messa
     >
       <p>A new record with the same key, value and headers will be produced.</p>
       <Field label="Topic">
-        <input className="input" value={target} onChange={(e) => setTarget(e.target.value.trim())} />
+        <TrimmedInput value={target} onChange={setTarget} />
       </Field>
     </ChangeDialog>
   );

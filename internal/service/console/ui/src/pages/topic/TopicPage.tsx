@@ -15,7 +15,7 @@ import { NotFound, Page } from "../../parts/Page.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
 import { type Level, Note, Status } from "../../parts/Status.tsx";
 import { Tabs } from "../../parts/Tabs.tsx";
-import { TextField, useInput } from "../../parts/TextField.tsx";
+import { TextField, TrimmedInput, useInput } from "../../parts/TextField.tsx";
 import { HiddenSizes } from "../../shell/Health.tsx";
 import { AccessCheck } from "../access/AccessCheck.tsx";
 import { OwnClientErrors } from "../access/Denials.tsx";
@@ -244,7 +244,7 @@ function Dialogs({ open, topic, onClose, onDeleted }: { open: Open; topic: Topic
             label="New topic name"
             hint="The new topic will have the same partition count, replication factor and configs. Records are not copied"
           >
-            <input className="input" data-first value={value} onChange={(e) => setValue(e.target.value.trim())} />
+            <TrimmedInput data-first value={value} onChange={setValue} />
           </Field>
         </ChangeDialog>
       );

@@ -51,6 +51,7 @@ export function saveDraft(cluster: string, topic: string, draft: Draft): Draft {
 /** Returns why a header cannot be sent. A row that is entirely blank is left out instead. */
 export function headerProblem({ name, value, kept }: DraftHeader): string | undefined {
   if (kept === undefined && name.trim() === "" && value.text !== "") return "Enter a name for the header that has a value.";
+  if (kept === undefined && name !== name.trim()) return `Remove the spaces around the header name "${name}".`;
   return bytesOfPart(value) === undefined ? `The value of header ${name} must be pairs of hex digits.` : undefined;
 }
 

@@ -11,7 +11,7 @@ import { Field } from "../../parts/Field.tsx";
 import { Icon } from "../../parts/Icon.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
-import { TextField, useInput } from "../../parts/TextField.tsx";
+import { TextField, TrimmedInput, useInput } from "../../parts/TextField.tsx";
 
 /** Validates a topic name like org.apache.kafka.common.internals.Topic. */
 function nameProblem(name: string): string | undefined {
@@ -94,14 +94,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
       {(dryRun) => (
         <>
           <Field label="Name" error={nameProblem(name) ?? fieldError(dryRun, "name")} hint="Letters, digits, . _ and -">
-            <input
-              className="input"
-              data-first
-              autoComplete="off"
-              spellCheck={false}
-              value={name}
-              onChange={(e) => setName(e.target.value.trim())}
-            />
+            <TrimmedInput data-first value={name} onChange={setName} />
           </Field>
           <div className="fields">
             <TextField
