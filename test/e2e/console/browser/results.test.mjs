@@ -52,11 +52,10 @@ flow("purging a compacted topic is predicted to fail, and is reported as a failu
 
 flow("a record is not sent without a schema that the form has yet to see", async (page) => {
   await createTopic("sudden-schema");
-  // The polls are never repeated in a page that is not visible.
-  await page.addInitScript(() => Object.defineProperty(document, "visibilityState", { value: "hidden" }));
   const loaded = page.waitForResponse(/sudden-schema\/subjects/);
   await visit(page, "topics/sudden-schema/messages?produce=1", "sudden-schema");
   await loaded;
+  await page.evaluate(() => void Object.defineProperty(document, "visibilityState", { value: "hidden" })); // stops the polls
   await valueField(page).fill('{"id":7}');
   await post("subjects/sudden-schema-value/versions", { type: "AVRO", schema });
   await send(page);
