@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -49,7 +50,7 @@ func (p *producer) copyInput(result *records.Produced) error {
 				err = p.prepare(record)
 			}
 			if err != nil {
-				return fmt.Errorf("line %d: %w", line, err)
+				return fmt.Errorf("line %d: %w", line, p.suggestArray(err, text))
 			}
 
 			// Acquire would block until ctx ends for more than the semaphore's size.
@@ -85,7 +86,7 @@ func (p *producer) copyInput(result *records.Produced) error {
 			}
 
 			if failed, err := p.writer.Write(p.Env.UntilGraceExpires(), batch, result); err != nil {
-				return fmt.Errorf("line %d is the first that was not acknowledged: %w", lines[failed], err)
+				return fmt.Errorf("line %d is the first that was not acknowledged: %w", lines[failed], p.suggestArray(err, batch[failed].Value))
 			}
 			memory.Release(size)
 		}
@@ -93,9 +94,17 @@ func (p *producer) copyInput(result *records.Produced) error {
 	return ctx.Err()
 }
 
+// suggestArray adds advice to the error for a line that is a whole JSON array, as many programs save one.
+func (p *producer) suggestArray(err error, line []byte) error {
+	if bytes.HasPrefix(line, []byte("[")) && json.Valid(line) && p.input == inputLines {
+		return fmt.Errorf("%w\nThe line is a JSON array. To write its elements, use --input array.", err)
+	}
+	return err
+}
+
 // chooseInput determines the format from the first line that is not blank.
 func (p *producer) chooseInput(line []byte) (err error) {
-	if p.input, err = detectInput(line); err != nil {
+	if p.input, err = detectInput(line, p.keyField != ""); err != nil {
 		return err
 	}
 	if p.input == inputJSON {

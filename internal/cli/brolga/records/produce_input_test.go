@@ -72,6 +72,16 @@ func TestProduceReadsFilesAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
+func TestMarksOfJoinedFilesAreRemoved(t *testing.T) {
+	t.Parallel()
+	c := cluster{T: t, broker: embedded.New(t, embedded.WithConfiguredTopic("t", 1, map[string]string{"retention.ms": "-1"}))}
+	c.loads("--key-separator :", mark+"a:1\n"+mark+"b:2\n", "a=1;b=2;")
+	c.loads("--key-separator :", inUTF16(t, unicode.LittleEndian, "a:1\n")+inUTF16(t, unicode.LittleEndian, "b:2\n"), "a=1;b=2;")
+	c.loads("--key-separator :", "\n"+mark+"\n"+mark+mark+"a:"+mark+"1\n", "a="+mark+"1;")
+	c.loads("--raw", "\n"+mark+exported+mark+exported, "é=v;é=v;")
+	c.loads("--raw", "a\n"+mark+"b\n", "null=a;null="+mark+"b;")
+}
+
 func TestSummaryCountsBlankLines(t *testing.T) {
 	t.Parallel()
 	c := start(t, "t")
@@ -122,6 +132,7 @@ func TestKeyField(t *testing.T) {
 	c.loads("--key-field id", `{"id":9007199254740993}`+"\n"+`{"id":""}`, `9007199254740993={"id":9007199254740993};={"id":""};`)
 	c.loads(`--key-field id --value {"id":"a\u0062"}`, "", `ab={"id":"a\u0062"};`)
 	c.loads("--key-field id --input json", `{"key":"old","value":{"id":1}}`, `1={"id":1};`)
+	c.loads("--key-field id", `{"id":1,"key":"a","value":"b"}`, `1={"id":1,"key":"a","value":"b"};`)
 
 	c.register("pay-key", `"string"`)
 	c.register("pay-value", `{"type":"record","name":"P","fields":[{"name":"id","type":"string"}]}`)
@@ -158,7 +169,10 @@ func TestRefusedInputNamesTheCause(t *testing.T) {
 		{"--key-field id", "{\"id\":1}\n\n{\"ID\":2}", 1, `line 3: the field "id" is missing`},
 		{"--key-field id", `{"id":null}`, 1, `line 1: the field "id" is missing or null`},
 		{"--key-field id", "id,name", 1, "line 1: invalid character 'i'.*expected a JSON object"},
-		{"--key-field id", "[1]", 1, "line 1: this is a JSON array; expected a JSON object"},
+		{"--key-field id", `[{"id":1}]`, 1, "(?s)line 1: .*--input array"},
+		{"--key-field id --input array", "[[1]]", 1, "line 1: this is a JSON array; expected a JSON object"},
+		{"", "[" + strings.Repeat("1, ", 1<<20) + "1]", 1, "(?s)maximum size.*--input array"},
+		{"", "[" + strings.Repeat("1", maxLineBytes), 1, "line 1 is longer.*--input array"},
 		{"--key-field id", "{\"id\":\"Zo\xeb\"}", 1, "line 1: .*save the file as UTF-8"},
 		{"--key-field id --input array", "[\n" + strings.Repeat("{\n\"id\":1\n},\n", 2000) + "{\n}]", 1, `line 6002: the field "id"`},
 		{"--key-field id --key k", "", 2, "cannot be combined"},

@@ -40,6 +40,9 @@ func (p *producer) readInput(each textFunc) error {
 		return readArray(in, each)
 	}
 	return readLines(in, func(line int, text []byte) error {
+		if !p.keepsBytes() && !p.Env.StdinIsTerminal {
+			text = trimMarks(text)
+		}
 		if isBlank(text) && !p.keepsBytes() {
 			p.blankLines.Add(1)
 			return nil
@@ -53,12 +56,15 @@ func (p *producer) keepsBytes() bool {
 	return p.raw && p.keyField == "" && (p.input == "" || p.input == inputLines)
 }
 
+// trimMarks removes the byte order marks that joined files, as from cat, have at the start of a later line.
+func trimMarks(line []byte) []byte { return bytes.TrimLeft(line, "\ufeff") }
+
 func isBlank(line []byte) bool { return len(bytes.TrimSpace(line)) == 0 }
 
 // firstLine returns the first line of text that is not blank, or nil. It leaves errors to the caller's own reading.
 func firstLine(in io.Reader) (first []byte) {
 	_ = readLines(textfile.NewReader(io.LimitReader(in, maxLineBytes)), func(_ int, text []byte) error {
-		if isBlank(text) {
+		if text = trimMarks(text); isBlank(text) {
 			return nil
 		}
 		first = text
@@ -71,6 +77,18 @@ func firstLine(in io.Reader) (first []byte) {
 func readLines(in io.Reader, each textFunc) error {
 	lines := bufio.NewScanner(in)
 	lines.Buffer(make([]byte, 64<<10), maxLineBytes)
+
+	// Text arrives in pieces of 4 KiB, and ScanLines alone would search a long line from its start again for each.
+	searched := 0
+	lines.Split(func(data []byte, atEOF bool) (int, []byte, error) {
+		if !atEOF && bytes.IndexByte(data[searched:], '\n') < 0 {
+			searched = len(data)
+			return 0, nil, nil
+		}
+		searched = 0
+		return bufio.ScanLines(data, atEOF)
+	})
+
 	line := 1
 	for ; lines.Scan() && lines.Err() == nil; line++ { // after an error, Scan returns the incomplete last line
 		if err := each(line, lines.Bytes()); err != nil {
@@ -80,7 +98,7 @@ func readLines(in io.Reader, each textFunc) error {
 
 	switch err := lines.Err(); {
 	case errors.Is(err, bufio.ErrTooLong):
-		return fmt.Errorf("line %d is longer than %d MiB", line, maxLineBytes>>20)
+		return fmt.Errorf("line %d is longer than %d MiB; if it is a JSON array, add --input array", line, maxLineBytes>>20)
 	case err != nil:
 		return fmt.Errorf("failed to read line %d: %w", line, err)
 	}

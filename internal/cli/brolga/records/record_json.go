@@ -27,8 +27,9 @@ var (
 		"original bytes; export the records again, or use brolga consume --json")
 )
 
-// detectInput returns the format of an input by its first line, or an error if the user has to choose.
-func detectInput(line []byte) (string, error) {
+// detectInput returns the format of an input by its first line, or an error if the user has to choose. Only values have a key
+// field, so hasKeyField settles a line that merely resembles a record.
+func detectInput(line []byte, hasKeyField bool) (string, error) {
 	line = bytes.TrimSpace(line)
 	if string(line) == "{" {
 		return "", native.Usagef("each line would become a record; use jq -c to put JSON on one line, or --value-file, or --input lines")
@@ -50,7 +51,7 @@ func detectInput(line []byte) (string, error) {
 		return inputJSON, nil
 	case fields["topic"] == nil && count(all...) == len(all)-1 && fields["offset"][0] == '"':
 		return "", errOldExport
-	case count("value") > 0 && count("key", "headers", "partition", "valueEncoding", "valueOriginal") > 0:
+	case !hasKeyField && count("value") > 0 && count("key", "headers", "partition", "valueEncoding", "valueOriginal") > 0:
 		return "", native.Usagef("this looks like a whole record; add --input json if it is, or --input lines to write it as a value")
 	}
 	return inputLines, nil
@@ -87,7 +88,7 @@ func fromJSON(line []byte) (*parsedRecord, error) {
 	decoder.DisallowUnknownFields()
 	switch err := decoder.Decode(&parsed); {
 	case err != nil:
-		if _, err := detectInput(line); errors.Is(err, errArray) || errors.Is(err, errOldExport) {
+		if _, err := detectInput(line, false); errors.Is(err, errArray) || errors.Is(err, errOldExport) {
 			return nil, err
 		}
 		return nil, fmt.Errorf(`%s; expected a record such as {"key": "k", "value": "v", "headers": {"name": "v"}}`, explainJSON(err))

@@ -69,7 +69,7 @@ func FuzzJSONRecord(f *testing.F) {
 			out.SetEscapeHTML(false)
 			err := out.Encode(records.NewJSONRecord(want, records.Decoded{Text: data},
 				records.Decoded{Text: []byte("{}"), Deserializer: "schema"}, nesting))
-			if format, _ := detectInput(line.Bytes()); err != nil || format != inputJSON {
+			if format, _ := detectInput(line.Bytes(), false); err != nil || format != inputJSON {
 				t.Fatalf("%s: %v", &line, err)
 			}
 			if got, err := readBack(line.Bytes()); err != nil || !reflect.DeepEqual(got, want) {
