@@ -95,7 +95,7 @@ func readOffsets(path, group string) (offsets []manage.PlannedOffset, _ error) {
 		return nil, err
 	}
 
-	plan, err := offsetfile.Parse(text, group)
+	plan, err := offsetfile.Parse(text, true, group)
 	if err != nil {
 		return nil, fmt.Errorf("invalid file %s: %w", path, err)
 	}
@@ -104,9 +104,6 @@ func readOffsets(path, group string) (offsets []manage.PlannedOffset, _ error) {
 	}
 
 	for partition, at := range plan[group] {
-		if at < 0 {
-			return nil, fmt.Errorf("invalid file %s: the offset of %s is negative", path, partition)
-		}
 		offsets = append(offsets, manage.PlannedOffset{Topic: partition.Topic, Partition: partition.Partition, Offset: jsontype.Int64(at)})
 	}
 	return offsets, nil

@@ -323,7 +323,7 @@ func (t *applicationReset) planned(partitions []clusterinfo.TopicPartition) (par
 
 // parseApplicationPlan returns the offsets that a file has for an application.
 func parseApplicationPlan(text []byte, application string) (partitionOffsets, error) {
-	plan, err := offsetfile.Parse(text, application)
+	plan, err := offsetfile.Parse(text, false, application)
 	switch {
 	case err != nil:
 		const format = "Reset plan CSV file is not following the format `TOPIC,PARTITION,OFFSET`."

@@ -17,7 +17,7 @@ func readResetPlan(path string, groups []string) (offsetfile.Plan, error) {
 		return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: "java.io.IOException: Unable to read file " + path, Cause: err}
 	}
 
-	plan, err := offsetfile.Parse(text, groups...)
+	plan, err := offsetfile.Parse(text, false, groups...)
 	if err != nil {
 		return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: fmt.Sprintf("%s, %v", path, err), Cause: err}
 	}
