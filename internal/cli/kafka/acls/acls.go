@@ -2,14 +2,17 @@ package acls
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
@@ -67,6 +70,7 @@ type aclTool struct {
 	quorum *adminclient.Controllers // set with --bootstrap-controller
 	// replies reads replies to prompts from standard input. It is created on first use.
 	replies *bufio.Scanner
+	replied string // the lines that replies has returned, as bytes
 }
 
 // open connects to the brokers or, with --bootstrap-controller, to the active controller. If it fails, there is nothing to close.
@@ -201,7 +205,18 @@ func (t *aclTool) confirmed(question string) bool {
 	if t.replies == nil {
 		t.replies = bufio.NewScanner(t.env.Stdin)
 	}
-	return t.replies.Scan() && strings.EqualFold(t.replies.Text(), "y")
+	if !t.replies.Scan() {
+		return false
+	}
+
+	// On an open pipe, textfile would wait for a third byte after "y\n". It therefore gets only what has arrived, from the mark on.
+	t.replied += t.replies.Text()
+	text, _ := io.ReadAll(textfile.NewReader(strings.NewReader(t.replied))) // reading a string cannot fail
+	t.replied += "\n"
+
+	// In UTF-16, the scanner leaves the carriage return, and half of a line feed, which becomes U+FFFD.
+	reply := text[bytes.LastIndexByte(text, '\n')+1:]
+	return strings.EqualFold(strings.TrimRight(string(reply), "\r\ufffd"), "y")
 }
 
 // removeFrom deletes the given entries from the resources that match the pattern. Without entries, it deletes all their ACLs.
