@@ -270,8 +270,10 @@ func hashPassword(cmd *cobra.Command, _ []string) error {
 	}
 
 	line := bufio.NewScanner(in)
-	if !line.Scan() || line.Text() == "" {
-		return errors.New("No password was provided on standard input.")
+	for line.Text() == "" {
+		if !line.Scan() {
+			return errors.New("No password was provided on standard input.")
+		}
 	}
 
 	hash, err := login.HashPassword(line.Bytes())

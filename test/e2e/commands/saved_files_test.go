@@ -177,7 +177,7 @@ func TestFilesWorkAsPeopleSaveThem(t *testing.T) {
 func TestPipedPasswordIsHashedAsText(t *testing.T) {
 	t.Parallel()
 	s := newShell(t, "")
-	s.check(os.WriteFile(filepath.Join(s.dir, "f"), savedForms["UTF-16LE"]("sécret\n"), 0o600))
+	s.check(os.WriteFile(filepath.Join(s.dir, "f"), savedForms["UTF-16LE"]("\nsécret\n"), 0o600))
 	hash := strings.TrimSpace(s.run("cat f | brolga console hash-password"))
 	s.check(bcrypt.CompareHashAndPassword([]byte(hash), []byte("sécret")))
 }
@@ -202,7 +202,8 @@ func TestOffsetFiles(t *testing.T) {
 		{"other,orders,0,3\ng,orders,0,1", native, 0, "orders 0 2 1"},
 		{"", native, 1, "selects no partition"},
 		{"other,orders,0,3", native, 1, "selects no partition"},
-		{"orders,0,-1", native, 1, "orders-0 is negative"},
+		{"\norders,0,-1", native, 1, "line 2: the offset is negative"},
+		{"h,orders,0,-1\ng,orders,0,2", native, 0, "orders"},
 		{"orders;0;2", native, 1, "line 1 .* semicolons"},
 		{"topic,partition,offset\norders,0,2", native, 1, "line 1 .* header"},
 
