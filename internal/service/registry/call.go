@@ -16,6 +16,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/service/registry/store"
@@ -206,8 +207,9 @@ func (c *call) receiveBody() (release func(), err error) {
 		return release, nil
 	}
 
+	body := textfile.NewReader(c.r.Body)
 	// Only a body that fills the small buffer needs a share of the budget. If its length is unknown, that is the largest allowed.
-	if c.body, err = io.ReadAll(io.LimitReader(c.r.Body, smallBodyBytes)); err == nil && len(c.body) == smallBodyBytes {
+	if c.body, err = io.ReadAll(io.LimitReader(body, smallBodyBytes)); err == nil && len(c.body) == smallBodyBytes {
 		size := c.r.ContentLength
 		if size <= 0 {
 			size = maxBodyBytes
@@ -218,7 +220,7 @@ func (c *call) receiveBody() (release func(), err error) {
 		release = func() { c.bodies.Release(c.client(), size) }
 		var rest []byte
 		// The extra byte reveals a body that exceeds the limit.
-		rest, err = io.ReadAll(io.LimitReader(c.r.Body, maxBodyBytes-smallBodyBytes+1))
+		rest, err = io.ReadAll(io.LimitReader(body, maxBodyBytes-smallBodyBytes+1))
 		c.body = append(c.body, rest...)
 	}
 
