@@ -58,6 +58,14 @@ func (c *call) exportMessages(query view.ExportQuery) error {
 
 	_, err = c.scanExport(plan, func(r *kgo.Record) error {
 		decoded := plan.Decoder.Decode(r)
+		if query.Raw {
+			stored := records.RawRecord(r)
+			if plan.Filter != nil { // mark the records that are included only because they might match
+				stored.Key.Problem, stored.Value.Problem = decoded.Key.Problem, decoded.Value.Problem
+			}
+			decoded = stored
+		}
+
 		encoded := exportMemory(decoded)
 		if err := c.memory.add(encoded); err != nil {
 			return err

@@ -61,3 +61,29 @@ func TestCSVExportHasBinaryDataInBase64(t *testing.T) {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
 }
+
+func TestRawExportHasTheStoredBytes(t *testing.T) {
+	t.Parallel()
+	w := newTestEnv(t)
+	w.topic("t", 1)
+	w.fill("t", 1, 1, func(int) string { return "\x81\xa2id\xcd\x04\xd2" }) // {"id":1234} in MessagePack
+
+	for query, want := range map[string]string{
+		"format=csv":                 "1234}",
+		"format=csv&raw=true":        ",gaJpZM0E0g==,",
+		"format=csv&raw=true&q=1234": ",gaJpZM0E0g==,",
+		"raw=true":                   `"value":"gaJpZM0E0g=="`,
+	} {
+		if _, got := w.send("GET", "topics/t/messages/export?"+query, nil); !strings.Contains(got, want) {
+			t.Errorf("%s: %s lacks %s", query, got, want)
+		}
+	}
+}
+
+func TestRequestBodyMayHaveAByteOrderMark(t *testing.T) {
+	t.Parallel()
+	w := newTestEnv(t)
+	if status, _, body := w.raw("POST", "/api/v1/clusters/fake/topics", "\ufeff"+`{"name":"t"}`); status/100 != 2 {
+		t.Errorf("got %d %s", status, body)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/brolga-io/brolga/internal/base/fair"
+	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/client/records/budget"
@@ -93,7 +94,7 @@ func (c *call) receiveBody() error {
 		return badBody(&http.MaxBytesError{Limit: limit})
 	}
 
-	body := http.MaxBytesReader(c.w, c.r.Body, limit)
+	body := textfile.NewReader(http.MaxBytesReader(c.w, c.r.Body, limit))
 	var b bytes.Buffer
 	for {
 		const step = 32 << 10

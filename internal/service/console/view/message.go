@@ -40,6 +40,7 @@ type ScanEnd struct {
 type ExportQuery struct {
 	records.MessageQuery
 	Format ExportFormat `json:"format,omitempty" doc:"Default: ndjson, as from brolga consume --json: oldest first, without transaction markers."`
+	Raw    bool         `json:"raw,omitempty" doc:"Export the stored bytes instead of the decoded text, which search and filter still use."`
 }
 
 // ExportFormat is a file format.
