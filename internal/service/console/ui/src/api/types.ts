@@ -1112,6 +1112,8 @@ export interface ExportQuery {
   protoSubject?: string;
   /** Default: ndjson, as from brolga consume --json: oldest first, without transaction markers. */
   format?: ExportFormat;
+  /** Export the stored bytes instead of the decoded text, which search and filter still use. */
+  raw?: boolean;
 }
 
 export type ExportFormat = "ndjson" | "csv";
