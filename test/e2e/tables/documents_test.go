@@ -107,20 +107,45 @@ func TestCSVThroughDuckDB(t *testing.T) {
 	dir := t.TempDir()
 	check(t, os.WriteFile(dir+"/customers.csv", []byte("\ufeff"+strings.ReplaceAll(customers, "\n", "\r\n")), 0o600))
 
-	script := fmt.Sprintf("PYTHON=%q; cd %q; %s", installed(t, "python/venv/bin/python", "readers"), dir, duckdbCommand)
+	var blocks []string
 	for _, b := range harness.CodeBlocks(t, "docs/use/cli.md") {
 		if b.Heading == "Load and save CSV" {
-			script += b.Text
+			blocks = append(blocks, b.Text)
 		}
 	}
-	s.run("sh", script)
+	if len(blocks) != 2 {
+		t.Fatalf("got %d blocks, want one that loads and one that saves", len(blocks))
+	}
+	load, save := blocks[0], blocks[1]
+	setup := fmt.Sprintf("PYTHON=%q; cd %q; %s", installed(t, "python/venv/bin/python", "readers"), dir, duckdbCommand)
+	saves := func(topic, want string) {
+		t.Helper()
+		s.run("sh", setup+strings.ReplaceAll(save, "customers", topic))
+		saved, err := os.ReadFile(dir + "/saved.csv")
+		check(t, err)
+		if string(saved) != want {
+			t.Errorf("%s: the file ends in\n%s\nwant\n%s", topic, saved[max(0, len(saved)-300):], want[max(0, len(want)-300):])
+		}
+	}
 
+	s.run("sh", setup+load)
 	if got := s.run("sh", "brolga consume customers --format '%k;'"); got != "1;2;" {
 		t.Errorf("got the keys %q, want 1;2;", got)
 	}
-	saved, err := os.ReadFile(dir + "/saved.csv")
-	check(t, err)
-	if string(saved) != customers {
-		t.Errorf("saved\n%swant\n%s", saved, customers)
+	s.run("sh", "brolga produce customers --key 3 --tombstone")
+	saves("customers", customers)
+
+	var fields, columns []string
+	for i := range 251 {
+		fields, columns = append(fields, fmt.Sprintf(`"c%d":1`, i)), append(columns, fmt.Sprint("c", i))
+	}
+	for topic, c := range map[string]struct{ values, want string }{
+		"late": {strings.Repeat(`{"p":1}`+"\n", 30_000) + `{"p":2.6,"q":1}`, "p,q\n" + strings.Repeat("1,\n", 30_000) + "2.6,1\n"},
+		"text": {`{"d":"01-02-03","t":"2024-01-02T03:04:05+02:00","l":[1]}`, "d,t,l\n01-02-03,2024-01-02T03:04:05+02:00,[1]\n"},
+		"wide": {"{" + strings.Join(fields, ",") + "}", strings.Join(columns, ",") + "\n" + strings.Repeat("1,", 250) + "1\n"},
+	} {
+		check(t, os.WriteFile(dir+"/values", []byte(c.values), 0o600))
+		s.run("sh", setup+fmt.Sprintf("brolga topic create %s; brolga produce %[1]s < values", topic))
+		saves(topic, c.want)
 	}
 }
