@@ -70,7 +70,6 @@ type aclTool struct {
 	quorum *adminclient.Controllers // set with --bootstrap-controller
 	// replies reads replies to prompts from standard input. It is created on first use.
 	replies *bufio.Scanner
-	replied string // the lines that replies has returned, as bytes
 }
 
 // open connects to the brokers or, with --bootstrap-controller, to the active controller. If it fails, there is nothing to close.
@@ -209,14 +208,9 @@ func (t *aclTool) confirmed(question string) bool {
 		return false
 	}
 
-	// On an open pipe, textfile would wait for a third byte after "y\n". It therefore gets only what has arrived, from the mark on.
-	t.replied += t.replies.Text()
-	text, _ := io.ReadAll(textfile.NewReader(strings.NewReader(t.replied))) // reading a string cannot fail
-	t.replied += "\n"
-
-	// In UTF-16, the scanner leaves the carriage return, and half of a line feed, which becomes U+FFFD.
-	reply := text[bytes.LastIndexByte(text, '\n')+1:]
-	return strings.EqualFold(strings.TrimRight(string(reply), "\r\ufffd"), "y")
+	// Given an open pipe, textfile would wait for a third byte after "y\n", so it gets one line.
+	reply, _ := io.ReadAll(textfile.NewReader(bytes.NewReader(t.replies.Bytes()))) // reading from memory cannot fail
+	return strings.EqualFold(strings.TrimSuffix(string(reply), "\r"), "y")
 }
 
 // removeFrom deletes the given entries from the resources that match the pattern. Without entries, it deletes all their ACLs.

@@ -32,13 +32,19 @@ func answers(t *testing.T, stdin io.Reader, afterFirst func()) (got string) {
 func TestPipedRepliesAreText(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{"y\nn\nY": "yny", "y\r\ny\r\n": "yyn", "\ny\nyes\n": "nyn", "y\n\n": "ynn", "": "nnn"} {
-		little, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(text)
-		big, _ := unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewEncoder().String(text)
-		for _, saved := range []string{text, "\ufeff" + text, little, big} {
+		for _, saved := range []string{text, "\ufeff" + text} {
 			if got := answers(t, strings.NewReader(saved), func() {}); got != want {
 				t.Errorf("%q: got %s, want %s", saved, got, want)
 			}
 		}
+	}
+}
+
+func TestFirstReplyMayBeInUTF16(t *testing.T) {
+	t.Parallel()
+	saved, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String("y\r\nn\r\n")
+	if got := answers(t, strings.NewReader(saved), func() {}); got != "ynn" {
+		t.Errorf("got %s, want ynn", got)
 	}
 }
 
