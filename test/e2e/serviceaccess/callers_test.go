@@ -85,7 +85,7 @@ func requestsFor(service string) []request {
 			{"GET", "/config/payroll-value?defaultToGlobal=true", ""},
 			{"POST", "/subjects/payroll-value/versions", `{"schema":"\"int\""}`},
 		},
-		"proxy":   {{"GET", "/topics/payroll/records?follow=false", ""}, {"POST", "/topics/payroll/records", "1"}},
+		"proxy":   {{"GET", "/topics/payroll/records?follow=false", ""}, {"POST", "/topics/payroll/records?raw=true", "1"}},
 		"catalog": {{"GET", "/v1/namespaces/kafka/tables/payroll", ""}, {"DELETE", "/v1/namespaces/kafka/tables/payroll", ""}},
 	}[service]
 }
