@@ -155,8 +155,10 @@ func TestFormsOfOneInstantAreEqual(t *testing.T) {
 			t.Errorf("%s is another time", form)
 		}
 	}
-	if matches(t, `value == "2026-01-01T12:00:00Z"`, &filter.Record{Value: []byte("2026-01-01 12:00:00 [main]")}) {
-		t.Error("a log line is a time")
+	for _, text := range []string{"2026-01-01 12:00:00 [main]", "2026-01-01 12:00:00[INFO]", "2026-01-01T12:00:00Z[ERROR] disk [sda]"} {
+		if matches(t, `value == "2026-01-01T12:00:00Z"`, &filter.Record{Value: []byte(text)}) {
+			t.Errorf("the log line %s is a time", text)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"regexp"
 	"strings"
 	"time"
 )
@@ -11,6 +12,9 @@ var timeLayouts = []string{
 	"2006-01-02T15:04Z07:00", "2006-01-02T15:04", "15:04:05Z07:00", time.TimeOnly,
 	"2006-01-02T15:04Z0700", "2006-01-02T15:04Z07", "2006-01-02T15:04:05 Z0700", "2006-01-02T15:04:05 Z07:00",
 }
+
+// namedZone matches an offset and the name of its zone, as Java writes them.
+var namedZone = regexp.MustCompile(`(Z|[+-]\d\d:\d\d)\[[\w/+:-]+\]$`)
 
 // asTime returns v as a time. One without a zone is in UTC, and one without a date is in the year 0.
 func asTime(v *value) (time.Time, bool) {
@@ -24,8 +28,8 @@ func asTime(v *value) (time.Time, bool) {
 	}
 
 	text := strings.Replace(strings.TrimSuffix(v.text, " UTC"), " ", "T", 1)
-	if strings.HasSuffix(text, "]") { // Java adds the name of the zone to the offset
-		text, _, _ = strings.Cut(text, "[")
+	if strings.HasSuffix(text, "]") {
+		text = namedZone.ReplaceAllString(text, "$1")
 	}
 	for _, layout := range timeLayouts {
 		if t, err := time.Parse(layout, text); err == nil {
