@@ -177,7 +177,7 @@ test("a name is trimmed or refused", () => {
     assert.equal(read(text, parseUser).value, "shopper", text);
     assert.equal(read(text, parsePrincipal).value, "User:shopper", text);
   }
-  for (const text of ["Group:Domain Admins", "User:CN=shop,O=Example", "User:*", "Service:billing"])
+  for (const text of ["Group:Domain Admins", "User:CN=shop,O=Example", "User:*", "Service:billing", "User:user:42", "Group:role:admin"])
     assert.equal(parsePrincipal(text).value, text);
   for (const text of ["shopper, bob", "User:shopper,User:bob", "User:", "shop\u200bper"]) assert.ok(parsePrincipal(text).error, text);
   for (const text of ["User:a User:b", "a b", "User:User:a", "User:CN=a,User:CN=b"]) assert.ok(parsePrincipal(text).error, text);

@@ -92,7 +92,7 @@ export const parsePrincipal: Parser = (text) => {
   const { error, meaning } = parseName(name);
   if (error) return { error };
   // An input joins pasted lines with spaces.
-  if (/(^|[\s,;])(user|group|role)\s*:/i.test(name)) return { error: notAList };
+  if (name.startsWith("User:") || /[\s,;](user|group|role)\s*:/i.test(name)) return { error: notAList };
   if (/\s/.test(name) && !/[:=]/.test(text)) return { error: `${notAList} For a name with a space, enter User:${name}` };
 
   if (type) return { value: `${type[0]!.toUpperCase()}${type.slice(1).toLowerCase()}:${name}`, meaning };
