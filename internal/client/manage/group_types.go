@@ -198,6 +198,7 @@ type ResetRow struct {
 	End       jsontype.Int64  `json:"end"`
 	Lag       jsontype.Int64  `json:"lag" doc:"Lag after the reset."`
 	Change    jsontype.Int64  `json:"change" doc:"Records skipped (positive) or consumed again (negative)."`
+	Kept      bool            `json:"kept,omitempty" doc:"Set if the reset leaves this partition's committed offset alone."`
 	Note      string          `json:"note,omitempty" doc:"Explains an adjustment, for example that the offset was out of range."`
 	Problem   string          `json:"problem,omitempty"`
 }

@@ -323,7 +323,7 @@ func (r *reset) result() ResetResult {
 			if !wasCommitted {
 				continue
 			}
-			after = before.Offset
+			after, row.Kept = before.Offset, true
 		}
 
 		row.After = jsontype.Int64(after)

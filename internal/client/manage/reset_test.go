@@ -84,6 +84,22 @@ func TestResetTargets(t *testing.T) {
 	}
 }
 
+func TestPreviewMarksThePartitionsThatAResetKeeps(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.topic("t", 2)
+	f.fill("t", 2, 20)
+	offsets := []manage.PlannedOffset{{Topic: "t", Partition: 0, Offset: 3}, {Topic: "t", Partition: 1, Offset: 4}}
+	f.check(errorOf(f.operation().ResetGroup("g", manage.Reset{To: manage.ResetPlan, Offsets: offsets})))
+	f.check(errorOf(f.operation().ResetGroup("source", manage.Reset{To: manage.ResetPlan, Offsets: offsets[1:]})))
+
+	preview, err := f.dryRun().ResetGroup("g", manage.Reset{To: manage.ResetGroup, FromGroup: "source"})
+	f.check(err)
+	if rows := preview.Partitions; len(rows) != 2 || !rows[0].Kept || rows[1].Kept {
+		t.Errorf("got %+v, want only partition 0 to be kept", rows)
+	}
+}
+
 func TestPlanIsRefusedIfTheGroupHasMovedOn(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

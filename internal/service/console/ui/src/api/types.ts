@@ -2049,6 +2049,8 @@ export interface ResetRow {
   lag: Int64;
   /** Records skipped (positive) or consumed again (negative). */
   change: Int64;
+  /** Set if the reset leaves this partition's committed offset alone. */
+  kept?: boolean;
   /** Explains an adjustment, for example that the offset was out of range. */
   note?: string;
   problem?: string;

@@ -70,7 +70,7 @@ export function ResetDialog({ group: existing, topic: initialTopic = "", onClose
       live
       onClose={onClose}
       onDone={onDone}
-      fields={takesValue(to) ? valueFields : []}
+      fields={takesValue(to) && to !== "time" ? valueFields : []}
       change={body && { method: "POST", path: api(id, `/groups/${seg(group!)}/reset`), body }}
       finalBody={(preview) => planOf(preview!)}
     >
@@ -118,7 +118,9 @@ export function ResetDialog({ group: existing, topic: initialTopic = "", onClose
 /** Returns the reset that a preview shows. The server refuses it if the group has committed other offsets since. */
 const planOf = ({ partitions }: ResetResult): Reset => ({
   to: "plan",
-  offsets: partitions.map(({ topic, partition, before, after }) => ({ topic, partition, offset: after, from: before ?? undefined })),
+  offsets: partitions
+    .filter((row) => !row.kept)
+    .map(({ topic, partition, before, after }) => ({ topic, partition, offset: after, from: before ?? undefined })),
 });
 
 /** The request fields whose errors are shown on the Value input. */
