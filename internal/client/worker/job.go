@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/client/records/codec"
@@ -101,10 +103,14 @@ func (e *jobEncoder) decode(record *kgo.Record, key bool, raw []byte) (decoded r
 		framed, _ = e.schemas.Decode(record, key, true)
 	}
 
+	response, responded := errors.AsType[*sr.ResponseError](framed.LookupErr)
 	switch {
-	case framed.Temporary:
+	case responded && response.StatusCode == http.StatusForbidden:
+		framed.Problem = codec.Reason(response) + " You need DESCRIBE on a topic whose subject has the schema."
+		fallthrough
+	case framed.Temporary, schemaclient.IsOutage(framed.LookupErr), responded && response.StatusCode == http.StatusInternalServerError:
 		e.schemas = nil // it would remember the failure
-		return decoded, outage{errors.New(framed.Problem)}
+		return decoded, outage{errors.New(cmp.Or(framed.Problem, "the schema registry failed to list the subjects of a schema"))}
 	case e.locateErr != nil && (part.Problem != "" || schemaclient.IsOutage(e.locateErr)):
 		return decoded, outage{e.locateErr}
 	case part.Problem == "":

@@ -99,6 +99,7 @@ type usage struct {
 	number   int // the numeric ID, also of a schema that was looked up by GUID
 	versions []SubjectVersion
 	expires  time.Time
+	err      error // why versions is unknown
 }
 
 // NewDecoder returns a decoder for the records of a topic. r is nil if the cluster has no registry.
@@ -113,6 +114,8 @@ type Decoded struct {
 	Problem string        // why the data was not decoded
 	// Temporary is true if the registry has not answered, so that a new Decoder may succeed.
 	Temporary bool
+	// LookupErr is the error of a request to the registry that was needed to decode the data, or to tell it from a long.
+	LookupErr error
 
 	framed   schemaclient.Framed // what Editable decodes again; its Schema is nil for a named type
 	untagged []byte              // see Part.Untagged
@@ -168,6 +171,9 @@ func (d *Decoder) Decode(record *kgo.Record, key, detect bool) (out Decoded, ok 
 		out.Problem = problem
 		tried := d.lookups[lookupKey{id, data.Subject}]
 		out.Temporary = tried == nil || !tried.counted || schemaclient.IsOutage(tried.err)
+		if !out.Temporary {
+			out.LookupErr = tried.err
+		}
 		unsettled := d.Strict && d.outage != "" && !id.IsGUID() && id.Number < maxLikelyID
 		return out, unsettled || probablyFramed
 	}
@@ -177,7 +183,10 @@ func (d *Decoder) Decode(record *kgo.Record, key, detect bool) (out Decoded, ok 
 		return out, probablyFramed
 	}
 	// Every long between 2^24 and 2^32 starts with a small ID, and its last three bytes are often valid data.
-	return out, own || strength == explicit || len(data.Bytes) != longBytes
+	if ok = own || strength == explicit || len(data.Bytes) != longBytes; !ok {
+		out.LookupErr = found.usage.err
+	}
+	return out, ok
 }
 
 // isUUID reports whether data has the size, version and variant of an RFC 9562 UUID.
@@ -328,8 +337,7 @@ func (r *Registry) usageOf(ctx context.Context, key lookupKey) usage {
 	}
 
 	// The subject parameter selects the context of the ID.
-	var err error
-	if result.versions, err = r.VersionsByID(ctx, result.number, sr.ShowDeleted, sr.Subject(prefix)); err != nil {
+	if result.versions, result.err = r.VersionsByID(ctx, result.number, sr.ShowDeleted, sr.Subject(prefix)); result.err != nil {
 		return result
 	}
 
