@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -24,6 +25,8 @@ func verdict(err error) string {
 		return "reject"
 	case errors.As(err, new(outage)):
 		return "outage"
+	case errors.As(err, new(fatal)):
+		return "fatal"
 	}
 	return "release"
 }
@@ -182,5 +185,29 @@ func TestCancelingEndsChildrenAndNeverAccepts(t *testing.T) {
 			t.Errorf("with trap %q: got %s", trap, got)
 		}
 		io.Copy(io.Discard, output)
+	}
+}
+
+// The test is not parallel, because another test's fork could keep the script open for writing.
+func TestOnlyAPermanentFailureToStartIsFatal(t *testing.T) {
+	for _, text := range []string{"#!/bin/sh\r\ncat\r\n", "cat\n", "#!/missing/interpreter\n"} {
+		path := filepath.Join(t.TempDir(), "script")
+		if err := os.WriteFile(path, []byte(text), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		handler, err := Command([]string{path}, os.Stdout, os.Stderr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := handler(t.Context(), nil); verdict(err) != "fatal" {
+			t.Errorf("%q: got %s: %v", text, verdict(err), err)
+		}
+
+		if err := os.Remove(path); err != nil {
+			t.Fatal(err)
+		}
+		if err := handler(t.Context(), nil); verdict(err) != "outage" {
+			t.Errorf("while the script is being replaced: got %s: %v", verdict(err), err)
+		}
 	}
 }

@@ -6,7 +6,9 @@ import (
 	"encoding/base64"
 	"errors"
 	"maps"
+	"math/rand/v2"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -38,14 +40,15 @@ type member struct {
 	client           *kgo.Client
 	id, group, topic string
 
-	assigned atomic.Pointer[[]int32] // the partitions, as of the last heartbeat
-	routed   atomic.Bool             // false if leaders may be outdated
+	assignments *sync.Map   // from each *member of the process to its partitions, as of its last heartbeat
+	routed      atomic.Bool // false if leaders may be outdated
 
-	topicID [16]byte
-	leaders map[int32][]int32 // the assigned partitions, by broker
-	epochs  map[int32]int32   // of the share sessions, by broker; 0 opens a session
-	turn    int               // selects the broker of a fetch
-	misses  int               // fetches since the last delivery
+	topicID   [16]byte
+	leaders   map[int32][]int32 // the partitions to fetch, by broker
+	epochs    map[int32]int32   // of the share sessions, by broker; 0 opens a session
+	turn      int               // selects the broker of a fetch
+	turnBegan time.Time
+	misses    int // fetches since the last delivery
 }
 
 // delivery is an offset that a member has acquired.
@@ -62,20 +65,23 @@ type acknowledgement struct {
 	kind int8
 }
 
-func newMember(opts []kgo.Opt, group, topic string) (*member, error) {
+func newMember(opts []kgo.Opt, group, topic string, assignments *sync.Map) (*member, error) {
 	var least kversion.Versions
 	least.SetMaxKeyVersion(kmsg.ShareFetch.Int16(), 2) // earlier versions can neither limit a fetch nor renew a lock
 	client, err := kgo.NewClient(append(slices.Clip(opts), kgo.MinVersions(&least))...)
 
 	id := uuid.New()
-	m := &member{client: client, id: base64.RawURLEncoding.EncodeToString(id[:]), group: group, topic: topic, epochs: map[int32]int32{}}
-	m.assigned.Store(new([]int32))
-	return m, err
+	return &member{
+		client: client, id: base64.RawURLEncoding.EncodeToString(id[:]), group: group, topic: topic,
+		assignments: assignments, epochs: map[int32]int32{},
+		turn: int(id[0]), // spreads the workers over the brokers
+	}, err
 }
 
 // heartbeat keeps the member in the group until ctx ends, and then leaves it.
 func (m *member) heartbeat(ctx context.Context, report func(error)) {
 	req := kmsg.ShareGroupHeartbeatRequest{GroupID: m.group, MemberID: m.id}
+	var partitions []int32
 	for wait := time.Duration(0); sched.Sleep(ctx, wait) == nil; {
 		wait = idleWait
 		req.SubscribedTopicNames = nil
@@ -97,14 +103,17 @@ func (m *member) heartbeat(ctx context.Context, report func(error)) {
 
 		req.MemberEpoch = resp.MemberEpoch
 		if resp.Assignment != nil {
-			var partitions []int32
+			partitions = nil
 			for _, topic := range resp.Assignment.TopicPartitions {
 				partitions = topic.Partitions
 			}
-			m.assigned.Store(&partitions)
+			m.assignments.Store(m, partitions)
+			for other := range m.assignments.Range {
+				other.(*member).routed.Store(false)
+			}
 		}
-		m.routed.Store(false)            // also finds the new leader of a partition that had none
-		if len(*m.assigned.Load()) > 0 { // a new group's first assignment comes with a later heartbeat
+		m.routed.Store(false)    // also finds the new leader of a partition that had none
+		if len(partitions) > 0 { // a new group's first assignment comes with a later heartbeat
 			wait = time.Duration(resp.HeartbeatIntervalMillis) * time.Millisecond
 		}
 	}
@@ -115,9 +124,11 @@ func (m *member) heartbeat(ctx context.Context, report func(error)) {
 	_, _ = req.RequestWith(ctx, m.client) // after a failure, the membership expires
 }
 
-// route looks up the leaders of the assigned partitions, unless they are known.
+// route looks up the leaders of the partitions that are assigned to any member of the process, unless they are known. With only its own
+// partitions, a worker would be idle while jobs wait for a busy one. Brokers do not check a fetch against the assignment.
+// The member must hold no record.
 func (m *member) route(ctx context.Context) error {
-	if m.routed.Swap(true) {
+	if _, joined := m.assignments.Load(m); !joined || m.routed.Swap(true) {
 		return nil
 	}
 
@@ -127,18 +138,23 @@ func (m *member) route(ctx context.Context) error {
 		return err
 	}
 
-	leaders := map[int32][]int32{}
+	var assigned []int32
+	for _, partitions := range m.assignments.Range {
+		assigned = append(assigned, partitions.([]int32)...)
+	}
+
+	leaders, formerID := map[int32][]int32{}, m.topicID
 	for _, topic := range resp.Topics {
 		m.topicID, err = topic.TopicID, kerr.ErrorForCode(topic.ErrorCode)
 		for _, p := range topic.Partitions {
-			if p.Leader >= 0 && slices.Contains(*m.assigned.Load(), p.Partition) {
+			if p.Leader >= 0 && slices.Contains(assigned, p.Partition) {
 				leaders[p.Leader] = append(leaders[p.Leader], p.Partition)
 				slices.Sort(leaders[p.Leader])
 			}
 		}
 	}
 
-	if !maps.EqualFunc(leaders, m.leaders, slices.Equal) {
+	if m.topicID != formerID || !maps.EqualFunc(leaders, m.leaders, slices.Equal) {
 		clear(m.epochs) // a session would go on fetching its former partitions
 	}
 	m.leaders = leaders
@@ -154,6 +170,7 @@ func (m *member) fetch() (*delivery, error) {
 	}
 
 	m.turn++
+	m.turnBegan = time.Now()
 	acquired, err := m.send(brokers[m.turn%len(brokers)], nil, true)
 	if errors.Is(err, kerr.ShareSessionNotFound) { // it has ended while the member was busy with another broker's job
 		err = nil
@@ -164,8 +181,10 @@ func (m *member) fetch() (*delivery, error) {
 // acknowledge returns once the broker has stored an acknowledgement. If mayFetch is set, the same request may acquire the next record,
 // even if the acknowledgement fails.
 func (m *member) acknowledge(d *delivery, kind int8, mayFetch bool) (next *delivery, _ error) {
-	// Fetching from the same broker must not keep other brokers, or a new assignment, from their turn.
-	return m.send(d.broker, &acknowledgement{d, kind}, mayFetch && len(m.leaders) == 1 && m.routed.Load())
+	// Fetching from the same broker saves a request, but must not keep other brokers, or a new assignment, from their turn. Chance has a
+	// part, because Kafka rotates a session's partitions with each request: two requests for every job would skip every other partition.
+	stays := time.Since(m.turnBegan) < idleWait || rand.IntN(len(m.leaders)) == 0
+	return m.send(d.broker, &acknowledgement{d, kind}, mayFetch && stays && m.routed.Load())
 }
 
 // send sends a ShareFetch request, and returns the error of ack or, if that is nil, of the fetch. It takes no context, because a canceled

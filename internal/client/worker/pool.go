@@ -25,6 +25,8 @@ type (
 	rejection struct{ error }
 	// outage is an error that says nothing about the job, and so must not use up an attempt.
 	outage struct{ error }
+	// fatal is the error of a handler that cannot run any job. It stops the workers.
+	fatal struct{ error }
 )
 
 var errLockLost = errors.New("the lock was lost")
@@ -61,6 +63,7 @@ type pool struct {
 	stopping, aborting context.Context
 	fail               context.CancelCauseFunc // ends stopping
 	registry           registryFinder
+	assignments        sync.Map     // see member
 	fetching           sync.RWMutex // read-locked during each fetch
 	brokerErrors       rate.Sometimes
 
@@ -89,7 +92,7 @@ func Run(stop, abort context.Context, opts Options) (Totals, error) {
 
 // work is the loop of one worker.
 func (p *pool) work() {
-	m, err := newMember(p.Kafka, p.Group, p.Topic)
+	m, err := newMember(p.Kafka, p.Group, p.Topic, &p.assignments)
 	if err != nil {
 		p.fail(err)
 		return
@@ -138,9 +141,12 @@ func (p *pool) report(err error) {
 		p.fail(errors.New(failure.Need("READ", "topic "+p.Topic)))
 	case errors.Is(err, kerr.UnsupportedVersion), failure.Unsupported(err):
 		p.fail(errors.New("the brokers must be brolga, or Kafka 4.2 or later, with share groups enabled"))
-	case errors.Is(err, kerr.GroupIDNotFound), errors.Is(err, kerr.GroupMaxSizeReached):
+	case errors.Is(err, kerr.GroupIDNotFound):
 		p.fail(fmt.Errorf("failed to join group %s: %w", p.Group, err))
-	default:
+	case errors.Is(err, kerr.UnknownTopicID), errors.Is(err, kerr.UnknownTopicOrPartition):
+		err = fmt.Errorf("topic %s may have been deleted: %w", p.Topic, err)
+		fallthrough
+	default: // includes a full group, in which the members of a killed process have yet to expire
 		p.brokerErrors.Do(func() { p.Logf("Failed to get jobs; trying again: %v", err) })
 	}
 }
@@ -236,7 +242,7 @@ func (p *pool) outlastOutage(ctx context.Context, log func(string, error), attem
 	backoff := sched.Backoff{Min: 100 * time.Millisecond, Max: 5 * time.Second}
 	for logged := false; ; logged = true {
 		err := attempt()
-		if !errors.As(err, new(outage)) {
+		if !errors.As(err, new(outage)) || waiting.Err() != nil {
 			return err
 		}
 		if !logged {
@@ -258,6 +264,9 @@ func (p *pool) attempt(ctx context.Context, jobs *jobEncoder, record *kgo.Record
 	ctx, cancel := context.WithTimeoutCause(ctx, p.Timeout, fmt.Errorf("it timed out after %v", p.Timeout))
 	defer cancel()
 	err = p.Handler(ctx, job)
+	if errors.As(err, new(fatal)) {
+		p.fail(err)
+	}
 	if err != nil && ctx.Err() != nil && !errors.As(err, new(outage)) {
 		return fmt.Errorf("the job was canceled: %w", context.Cause(ctx))
 	}

@@ -389,3 +389,56 @@ func TestWorkDecodesWithTheRegistryAndOutlastsItsOutage(t *testing.T) {
 	w = s.work("raw jobs --from-beginning --raw -- cat")
 	w.await(w.Stdout, `"offset":1,.*"valueEncoding":"base64"`)
 }
+
+func TestWorkGivesAJobOfAnyPartitionToAnIdleWorker(t *testing.T) {
+	s, address := startJobs(t), freeAddress(t)
+	s.run("brolga topic create many -p 3")
+	next := serveJobs(t, address)
+	w := s.work("g many --workers 3 --post http://" + address)
+	s.soonExits(0, `"$BINARY" share-groups --bootstrap-server `+s.address+` --describe --group g --members | grep -cE 'many:[0-9]( |$)'`, "^3$")
+
+	s.run("seq 3 | brolga produce many --partition 0")
+	running := []call{next(), next(), next()}
+
+	// The jobs outlast their assignment.
+	other := s.work("g many --workers 6 -- true")
+	s.soonExits(0, `brolga group describe g --json | grep -c '"partitions"'`, "^9$")
+	for _, c := range running {
+		c.respond <- 200
+	}
+	w.stop(3, 0, 0, 0)
+	other.stop(0, 0, 0, 0)
+}
+
+func TestWorkWaitsForRoomInTheGroup(t *testing.T) {
+	t.Parallel()
+	s := newShell(t, harness.Start(t, "share.coordinator.state.topic.num.partitions=1", "group.share.max.size=1").Address)
+	s.run("brolga topic create jobs -p 1; brolga produce jobs --value a")
+	first := s.work("g jobs --from-beginning -- cat")
+	first.await(first.Stdout, `"a"`)
+
+	w := s.work("g jobs -- cat")
+	w.await(w.Stderr, "trying again: .*GROUP_MAX_SIZE_REACHED")
+	first.stop(1, 0, 0, 0)
+	s.run("brolga produce jobs --value b")
+	w.await(w.Stdout, `"b"`)
+	w.stop(1, 0, 0, 0)
+}
+
+func TestWorkStopsIfTheCommandCanNeverStart(t *testing.T) {
+	s := startJobs(t)
+	s.run(`brolga produce jobs --value a; printf '#!/bin/sh\r\ncat\r\n' > crlf.sh; chmod +x crlf.sh`)
+	s.exits(1, "brolga work g jobs --from-beginning -- ./crlf.sh", "CRLF")
+}
+
+func TestWorkOutlastsTheDeletionOfItsTopic(t *testing.T) {
+	s := startJobs(t)
+	s.run("brolga produce jobs --value a")
+	w := s.work("g jobs --from-beginning -- cat")
+	w.await(w.Stdout, `"a"`)
+	s.run("brolga topic delete jobs -y")
+	w.await(w.Stderr, "topic jobs may have been deleted")
+	s.soonExits(0, "brolga topic create jobs -p 1", "")
+	s.run("brolga produce jobs --value b")
+	w.await(w.Stdout, `"b"`)
+}
