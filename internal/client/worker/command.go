@@ -43,11 +43,10 @@ func Command(args []string, stdout, stderr *os.File) (Handler, error) {
 		cmd.Cancel = func() error { return syscall.Kill(-group, syscall.SIGTERM) }
 		cmd.WaitDelay = time.Second // until SIGKILL follows, or until a child that holds the unread input is no longer waited for
 		if err := cmd.Start(); err != nil {
-			// A script that is being replaced is missing or busy. If it exists, then what is missing is its interpreter.
-			_, missing := exec.LookPath(args[0])
-			if missing == nil && (errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ENOEXEC)) {
-				return fatal{fmt.Errorf("%w; a script must start with #! and an installed interpreter, and must not have CRLF line endings", err)}
+			if errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ENOEXEC) {
+				err = fmt.Errorf("%w; a script must start with #! and an installed interpreter, and must not have CRLF line endings", err)
 			}
+			// Exiting would use an attempt of the job each time that a supervisor starts this process again.
 			return outage{err}
 		}
 

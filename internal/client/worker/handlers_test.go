@@ -25,8 +25,6 @@ func verdict(err error) string {
 		return "reject"
 	case errors.As(err, new(outage)):
 		return "outage"
-	case errors.As(err, new(fatal)):
-		return "fatal"
 	}
 	return "release"
 }
@@ -189,7 +187,7 @@ func TestCancelingEndsChildrenAndNeverAccepts(t *testing.T) {
 }
 
 // The test is not parallel, because another test's fork could keep the script open for writing.
-func TestOnlyAPermanentFailureToStartIsFatal(t *testing.T) {
+func TestScriptThatCannotStartIsAnOutageWithACause(t *testing.T) {
 	for _, text := range []string{"#!/bin/sh\r\ncat\r\n", "cat\n", "#!/missing/interpreter\n"} {
 		path := filepath.Join(t.TempDir(), "script")
 		if err := os.WriteFile(path, []byte(text), 0o700); err != nil {
@@ -199,15 +197,8 @@ func TestOnlyAPermanentFailureToStartIsFatal(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := handler(t.Context(), nil); verdict(err) != "fatal" {
+		if err := handler(t.Context(), nil); verdict(err) != "outage" || !strings.Contains(err.Error(), "CRLF") {
 			t.Errorf("%q: got %s: %v", text, verdict(err), err)
-		}
-
-		if err := os.Remove(path); err != nil {
-			t.Fatal(err)
-		}
-		if err := handler(t.Context(), nil); verdict(err) != "outage" {
-			t.Errorf("while the script is being replaced: got %s: %v", verdict(err), err)
 		}
 	}
 }

@@ -105,7 +105,7 @@ func (e *jobEncoder) decode(record *kgo.Record, key bool, raw []byte) (decoded r
 
 	response, responded := errors.AsType[*sr.ResponseError](framed.LookupErr)
 	switch {
-	case responded && response.StatusCode == http.StatusForbidden:
+	case responded && response.StatusCode == http.StatusForbidden && part.Problem != "": // a long can begin like another topic's ID
 		framed.Problem = codec.Reason(response) + " You need DESCRIBE on a topic whose subject has the schema."
 		fallthrough
 	case framed.Temporary, schemaclient.IsOutage(framed.LookupErr), responded && response.StatusCode == http.StatusInternalServerError:

@@ -47,6 +47,12 @@ func TestFailingRegistryIsAnOutage(t *testing.T) {
 			record := &kgo.Record{Topic: "jobs", Value: []byte(c.value)}
 
 			job, err := jobs.encode(record, 1)
+			if status == http.StatusForbidden && c.value == sizeOfALong {
+				if !strings.Contains(string(job), "117729385") {
+					t.Errorf("%q: got %s, %v, want a long, because the schema belongs to another topic", c, job, err)
+				}
+				continue
+			}
 			if verdict(err) != "outage" {
 				t.Fatalf("%q, status %d: got %s, %v, want an outage", c, status, job, err)
 			}

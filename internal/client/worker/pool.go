@@ -25,8 +25,6 @@ type (
 	rejection struct{ error }
 	// outage is an error that says nothing about the job, and so must not use up an attempt.
 	outage struct{ error }
-	// fatal is the error of a handler that cannot run any job. It stops the workers.
-	fatal struct{ error }
 )
 
 var errLockLost = errors.New("the lock was lost")
@@ -264,9 +262,6 @@ func (p *pool) attempt(ctx context.Context, jobs *jobEncoder, record *kgo.Record
 	ctx, cancel := context.WithTimeoutCause(ctx, p.Timeout, fmt.Errorf("it timed out after %v", p.Timeout))
 	defer cancel()
 	err = p.Handler(ctx, job)
-	if errors.As(err, new(fatal)) {
-		p.fail(err)
-	}
 	if err != nil && ctx.Err() != nil && !errors.As(err, new(outage)) {
 		return fmt.Errorf("the job was canceled: %w", context.Cause(ctx))
 	}

@@ -425,10 +425,14 @@ func TestWorkWaitsForRoomInTheGroup(t *testing.T) {
 	w.stop(1, 0, 0, 0)
 }
 
-func TestWorkStopsIfTheCommandCanNeverStart(t *testing.T) {
+func TestWorkKeepsItsJobUntilAScriptIsRepaired(t *testing.T) {
 	s := startJobs(t)
 	s.run(`brolga produce jobs --value a; printf '#!/bin/sh\r\ncat\r\n' > crlf.sh; chmod +x crlf.sh`)
-	s.exits(1, "brolga work g jobs --from-beginning -- ./crlf.sh", "CRLF")
+	w := s.work("g jobs --from-beginning -- ./crlf.sh")
+	w.await(w.Stderr, "CRLF")
+	s.run(`printf '#!/bin/sh\ncat\n' > new.sh; chmod +x new.sh; mv new.sh crlf.sh`)
+	w.await(w.Stdout, `"deliveryCount":1`)
+	w.stop(1, 0, 0, 0)
 }
 
 func TestWorkOutlastsTheDeletionOfItsTopic(t *testing.T) {
