@@ -19,6 +19,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go/logging"
 	"github.com/aws/smithy-go/middleware"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
@@ -50,10 +52,11 @@ func (s *source) fetch() (aws.Credentials, error) {
 		cmp.Or(env.SharedConfigFile, config.DefaultSharedConfigFilename()),
 		cmp.Or(env.SharedCredentialsFile, config.DefaultSharedCredentialsFilename()),
 	}
-	settings, err := profileSettings(profile, files)
+	profiles, err := readProfiles(files)
 	if err != nil {
 		return aws.Credentials{}, notFound(profile, err)
 	}
+	settings := profiles[profile]
 
 	// The name default does not select a profile by itself, because Kafka UI's examples have it even for a role.
 	identity := regexp.MustCompile(`^(aws_(access|secret|session|security)_|sso_|login_|web_identity_|credential_process|role_arn)`)
@@ -64,12 +67,12 @@ func (s *source) fetch() (aws.Credentials, error) {
 		if env.Credentials.HasKeys() {
 			return env.Credentials, nil
 		}
-		if settings["credential_source"] != "" { // without role_arn, AWS's CLI ignores it, but the SDK fails
+		if settings["credential_source"] != "" || settings["retry_mode"] == "legacy" { // AWS's CLI accepts these, but the SDK fails
 			files = []string{os.DevNull, os.DevNull}
 		}
 	}
 
-	keys, err := s.retrieve(profile, files, settings)
+	keys, err := s.retrieve(profile, files, profiles)
 	if err != nil {
 		return keys, notFound(profile, err)
 	}
@@ -79,9 +82,32 @@ func (s *source) fetch() (aws.Credentials, error) {
 
 // retrieve obtains the keys of a profile, or those of the machine's role if profile is empty. files has the config file and the
 // credentials file.
-func (s *source) retrieve(profile string, files []string, settings map[string]string) (aws.Credentials, error) {
+func (s *source) retrieve(profile string, files []string, profiles map[string]map[string]string) (aws.Credentials, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), processcreds.DefaultTimeout)
 	defer cancel()
+
+	// Keys and processes bypass the SDK, which fails on a byte order mark and on settings that only its own requests would use.
+	if settings := profiles[profile]; settings["role_arn"] == "" && settings["sso_role_name"] == "" {
+		keys := aws.Credentials{
+			AccessKeyID:     settings["aws_access_key_id"],
+			SecretAccessKey: settings["aws_secret_access_key"],
+			SessionToken:    settings["aws_session_token"],
+		}
+		if keys.HasKeys() {
+			return keys, nil
+		}
+		if settings["credential_process"] != "" {
+			return processProvider(profile, profiles).Retrieve(ctx)
+		}
+	}
+	for _, path := range files { // the SDK would silently skip the first profile
+		if text, _ := os.ReadFile(path); profile != "" && bytes.HasPrefix(text, []byte("\ufeff")) {
+			return aws.Credentials{}, fmt.Errorf("%s begins with a byte order mark; save it without one", path)
+		}
+	}
+	if os.Getenv("AWS_RETRY_MODE") == "legacy" { // the SDK fails on this mode of AWS's CLI, and no option overrides the variable
+		_ = os.Unsetenv("AWS_RETRY_MODE")
+	}
 
 	cfg, err := config.LoadDefaultConfig(ctx,
 		config.WithSharedConfigProfile(profile),
@@ -89,6 +115,11 @@ func (s *source) retrieve(profile string, files []string, settings map[string]st
 		config.WithSharedCredentialsFiles(files[1:]),
 		config.WithDefaultRegion(cmp.Or(s.region, "aws-global")),
 		config.WithLogger(logging.Nop{}),
+		config.WithAssumeRoleCredentialOptions(func(role *stscreds.AssumeRoleOptions) {
+			if client, ok := role.Client.(*sts.Client); ok && aws.IsCredentialsProvider(client.Options().Credentials, new(processcreds.Provider)) {
+				role.Client = sts.New(client.Options(), func(o *sts.Options) { o.Credentials = processProvider(profile, profiles) })
+			}
+		}),
 		config.WithAPIOptions([]func(*middleware.Stack) error{func(stack *middleware.Stack) error {
 			return stack.Deserialize.Add(middleware.DeserializeMiddlewareFunc("limitRequest", limitRequest), middleware.After)
 		}}))
@@ -96,24 +127,29 @@ func (s *source) retrieve(profile string, files []string, settings map[string]st
 		return aws.Credentials{}, err
 	}
 
-	provider := cfg.Credentials
-	switch origin := provider.(aws.CredentialProviderSource).ProviderSources()[0]; {
-	case profile != "" && (origin == aws.CredentialSourceHTTP || origin == aws.CredentialSourceIMDS):
-		return aws.Credentials{}, errors.New("it has neither keys nor a source of them")
-	case origin == aws.CredentialSourceProfileProcess && settings["role_arn"] == "":
-		// The SDK would break a command that begins and ends with a quote, and give it this process's input and error output.
-		provider = processcreds.NewProviderCommand(processcreds.NewCommandBuilderFunc(func(ctx context.Context) (*exec.Cmd, error) {
-			cmd := exec.CommandContext(ctx, "sh", "-c", settings["credential_process"]) //nolint:gosec // the operator's own command
-			cmd.WaitDelay = time.Second                                                 // its children may keep the output open
-			return cmd, nil
-		}))
+	origin := cfg.Credentials.(aws.CredentialProviderSource).ProviderSources()[0]
+	if profile != "" && (origin == aws.CredentialSourceHTTP || origin == aws.CredentialSourceIMDS) {
+		return aws.Credentials{}, errors.New("it has neither keys nor a source of them, such as role_arn with source_profile")
 	}
 
-	keys, err := provider.Retrieve(ctx)
+	keys, err := cfg.Credentials.Retrieve(ctx)
 	if err == nil && !keys.HasKeys() {
 		err = errors.New("the response has no access key")
 	}
 	return keys, err
+}
+
+// processProvider runs the credential_process of a profile, or that of its last source_profile. The SDK's provider would break a
+// command that begins and ends with a quote, and give it this process's input and error output.
+func processProvider(profile string, profiles map[string]map[string]string) aws.CredentialsProvider {
+	for range profiles { // no chain is longer
+		profile = cmp.Or(profiles[profile]["source_profile"], profile)
+	}
+	return processcreds.NewProviderCommand(processcreds.NewCommandBuilderFunc(func(ctx context.Context) (*exec.Cmd, error) {
+		cmd := exec.CommandContext(ctx, "sh", "-c", profiles[profile]["credential_process"]) //nolint:gosec // the operator's own command
+		cmd.WaitDelay = time.Second                                                          // its children may keep the output open
+		return cmd, nil
+	}))
 }
 
 // notFound describes the failure of a profile, or of the machine's role if profile is empty.
@@ -134,12 +170,12 @@ func notFound(profile string, cause error) error {
 	return fmt.Errorf("%w in %s (%.1000s)", ErrNotFound, place, strings.Join(strings.Fields(cause.Error()), " "))
 }
 
-// profileSettings returns the settings of a profile. Unlike the SDK, it fails if a file is unreadable or malformed. Its errors do not
+// readProfiles returns the settings of each profile. Unlike the SDK, it fails if a file is unreadable or malformed. Its errors do not
 // quote a line, which may be a secret.
-func profileSettings(profile string, files []string) (map[string]string, error) {
-	settings := map[string]string{}
+func readProfiles(files []string) (map[string]map[string]string, error) {
+	profiles := map[string]map[string]string{}
 	options := ini.LoadOptions{Loose: true, InsensitiveKeys: true, PreserveSurroundedQuote: true, SpaceBeforeInlineComment: true}
-	for _, path := range files {
+	for i, path := range files {
 		if _, err := os.Stat(filepath.Dir(path)); err != nil {
 			continue // a service often has no access to its home directory
 		}
@@ -148,10 +184,25 @@ func profileSettings(profile string, files []string) (map[string]string, error) 
 		if err != nil {
 			return nil, fmt.Errorf("failed to read %s: check its permissions and syntax", path)
 		}
-		maps.Copy(settings, file.Section(profile).KeysHash())
-		maps.Copy(settings, file.Section("profile "+profile).KeysHash())
+		for _, section := range file.Sections() {
+			name, prefixed := strings.CutPrefix(section.Name(), "profile ")
+			name = strings.TrimSpace(name)
+			if prefixed != (i == 0) && name != "default" {
+				continue // the config file requires the prefix, and the credentials file forbids it
+			}
+
+			settings := map[string]string{}
+			maps.Copy(settings, profiles[name])
+			for key, value := range section.KeysHash() {
+				if key != "credential_process" { // whose quotes are for the shell
+					value = strings.Trim(value, `"'`)
+				}
+				settings[key] = value
+			}
+			profiles[name] = settings
+		}
 	}
-	return settings, nil
+	return profiles, nil
 }
 
 // limitRequest limits the duration of one of the SDK's requests, and the size of its response.

@@ -126,6 +126,32 @@ func TestDefaultProfileWithoutAnIdentityIsIgnored(t *testing.T) {
 	expectError(t, &source{profile: "default"}, "the AWS profile default")
 }
 
+func TestKeysDoNotDependOnUnrelatedSettings(t *testing.T) {
+	m := newMachine(t)
+	t.Setenv("AWS_CA_BUNDLE", filepath.Join(m.home, "missing"))
+	m.write(t, ".aws/config", "[default]\nretry_mode=legacy\nca_bundle=missing\n[profile process]\nretry_mode=legacy\n"+
+		`credential_process=echo '{"Version":1,"AccessKeyId":"PROCESS","SecretAccessKey":"s"}'`)
+	m.write(t, ".aws/credentials", "\ufeff[default]\naws_access_key_id=\"FILE\"\naws_secret_access_key=s\naws_session_token=t\n")
+	if keys, err := new(source).fetch(); keys.AccessKeyID != "FILE" || keys.SecretAccessKey != "s" || keys.SessionToken != "t" {
+		t.Errorf("got %+v and the error %v", keys, err)
+	}
+	expectKey(t, New("process", ""), "PROCESS")
+
+	m.write(t, ".aws/credentials", "[malformed")
+	t.Setenv("AWS_RETRY_MODE", "invalid")
+	t.Setenv("AWS_ACCESS_KEY_ID", "VARIABLE")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "s")
+	expectKey(t, New("", ""), "VARIABLE")
+}
+
+func TestMachinesRoleWorksWithTheLegacyRetryMode(t *testing.T) {
+	m := newMachine(t)
+	t.Setenv("AWS_RETRY_MODE", "legacy")
+	expectKey(t, New("", ""), "INSTANCE")
+	m.write(t, ".aws/config", "[default]\nretry_mode=legacy")
+	expectKey(t, New("", ""), "INSTANCE")
+}
+
 func TestProfilesOfAWSsTools(t *testing.T) {
 	m := newMachine(t)
 	script := "#!/bin/sh\n" + `echo "{\"Version\":1,\"AccessKeyId\":\"PROCESS$#\",\"SecretAccessKey\":\"s\"}"`
@@ -146,6 +172,16 @@ source_profile = static
 [profile role-of-process]
 role_arn = backups
 source_profile = plain
+[profile role-of-arguments]
+role_arn = backups
+source_profile = arguments
+[profile role-of-role]
+role_arn = archive
+source_profile = role-of-arguments
+[profile  spaces]
+credential_process = %[1]s
+[spaces]
+credential_process = false
 [profile role-of-instance]
 role_arn = backups
 credential_source = Ec2InstanceMetadata
@@ -154,6 +190,7 @@ credential_source = Ec2InstanceMetadata
 	for profile, want := range map[string]string{
 		"plain": "PROCESS0", "quoted": "PROCESS0", "arguments": "PROCESS2",
 		"role": "backups:STATIC", "role-of-process": "backups:PROCESS0", "role-of-instance": "backups:INSTANCE",
+		"role-of-arguments": "backups:PROCESS2", "role-of-role": "archive:backups:PROCESS2", "spaces": "PROCESS0",
 	} {
 		expectKey(t, New(profile, ""), want)
 	}
@@ -164,10 +201,11 @@ func TestUnusableProfileIsNeitherReplacedNorQuoted(t *testing.T) {
 	const others = "\n[profile static]\naws_access_key_id=A\naws_secret_access_key=s\n[profile garbage]\ncredential_process=echo hunter2\n"
 	for settings, want := range map[string]string{
 		"aws_access_key_id=A":                    "1, partial credentials",
-		"role_arn=r":                             "neither keys nor a source",
+		"role_arn=r":                             "role_arn with source_profile",
 		"role_arn=r\nsource_profile=misspelled":  "misspelled",
 		"role_arn=denied\nsource_profile=static": "AccessDenied",
 		"role_arn=r\nsource_profile=garbage":     "did not print keys",
+		"role_arn=r\nsource_profile=default":     "the AWS profile default",
 		"web_identity_token_file=f":              "requires role_arn",
 		"login_session=arn":                      "the AWS profile default",
 		"aws_secret_access_key hunter2":          "check its permissions and syntax",
@@ -180,6 +218,9 @@ func TestUnusableProfileIsNeitherReplacedNorQuoted(t *testing.T) {
 		expectError(t, new(source), want)
 	}
 
+	m.write(t, ".aws/config", "\ufeff[default]\nrole_arn=r\nsource_profile=static"+others)
+	expectError(t, new(source), "config begins with a byte order mark")
+
 	m.write(t, ".aws/config", "[profile empty]\nregion=eu-west-1\n")
 	for _, profile := range []string{"empty", "misspelled"} {
 		expectError(t, &source{profile: profile}, "the AWS profile "+profile)
@@ -190,7 +231,7 @@ func TestUnusableProfileIsNeitherReplacedNorQuoted(t *testing.T) {
 
 func TestErrorOutputOfAProcessIsDiscarded(t *testing.T) {
 	m := newMachine(t)
-	m.write(t, ".aws/config", "[default]\ncredential_process=echo hunter2 >&2")
+	m.write(t, ".aws/config", "[default]\ncredential_process=echo hunter2 >&2\n[profile role]\nrole_arn=r\nsource_profile=default")
 	reader, writer, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -200,6 +241,7 @@ func TestErrorOutputOfAProcessIsDiscarded(t *testing.T) {
 	os.Stderr = writer
 
 	expectError(t, new(source), "did not print keys")
+	expectError(t, &source{profile: "role"}, "did not print keys")
 	writer.Close()
 	if output, _ := io.ReadAll(reader); len(output) > 0 {
 		t.Errorf("this process printed %q", output)
