@@ -137,6 +137,8 @@ var faults = []struct {
 		"Garbage collection of the object store has stopped on broker 1.", "ownership token"},
 	{func(o *Observations) { o.ObjectStores.Value[0].CollectionError = "unknown format" },
 		"Garbage collection of the object store has stopped on broker 1.", "unknown format"},
+	{func(o *Observations) { o.ObjectStores.Value[0].CollectionError = SkippedObjects + "locked" },
+		"Garbage collection of the object store has skipped objects on broker 1.", "The last run skipped objects that cannot be deleted"},
 	{mirror(MirrorFailed, "t"), "A topic has failed in mirror old.", "Topic t: why."},
 	{mirror(MirrorSourceWritten, "t"), "The source has new records after the promotion of mirror old.", "Topic t: why."},
 	{mirror(MirrorStalled, ""), "Copying is interrupted in mirror old.", "Mirror old: why."},

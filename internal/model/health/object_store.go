@@ -3,6 +3,7 @@ package health
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
@@ -34,6 +35,9 @@ type PartitionProblem struct{ Partition, Problem string }
 
 // MaxUploadLag is how long a segment may wait for its upload before it is reported.
 const MaxUploadLag = 10 * time.Minute
+
+// SkippedObjects begins the CollectionError of a run that has completed, but could not delete some objects.
+const SkippedObjects = "skipped objects that cannot be deleted, and deleted the others: "
 
 // checkObjectStores reports the problems of tiered storage. dirs is needed only to forecast when an outage will fill the disks.
 func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
@@ -90,21 +94,22 @@ func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
 			}
 		})
 
+	summary := "garbage collection of the object store has stopped on "
+	outcome, effect := "The last run failed: ", " Expired and deleted records stay in the store."
 	remedy := "Resolve the error. The next run starts within storage.gc.interval.ms."
 	if slices.ContainsFunc(stores, func(store ObjectStore) bool { return store.Contested }) {
 		remedy = "Shut down the copy of this cluster, if there is one. Then run brolga storage claim."
+	} else if slices.ContainsFunc(stores, func(store ObjectStore) bool { return strings.HasPrefix(store.CollectionError, SkippedObjects) }) {
+		summary, outcome, effect = "garbage collection of the object store has skipped objects on ", "The last run ", ""
 	}
-	add(StorageGCSuspended,
-		"garbage collection of the object store has stopped on ",
-		" Expired and deleted records stay in the store.",
-		remedy,
+	add(StorageGCSuspended, summary, effect, remedy,
 		func(store ObjectStore, errs *errorSet) {
 			switch {
 			case store.Contested:
 				errs.add("", "", noBroker,
 					"The store has an unknown ownership token: a copy of this cluster uses it, or the metadata was rolled back.")
 			case store.CollectionError != "" && store.Error == "":
-				errs.add("", "", noBroker, "The last run failed: "+store.CollectionError+".")
+				errs.add("", "", noBroker, outcome+store.CollectionError+".")
 			}
 		})
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
 	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
@@ -135,7 +136,7 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 
 	var problem string
 	if skipped := c.skipped.Swap(nil); skipped != nil {
-		problem = fmt.Sprint("it skipped objects that cannot be deleted, and deleted the others: ", *skipped)
+		problem = fmt.Sprint(health.SkippedObjects, *skipped)
 		c.opts.Log.Warn("Skipped objects that cannot be deleted from the object store", "dataObjects", len(expired)-deleted, "err", *skipped)
 		c.renewAt = time.Time{} // the store counts as unavailable until a deletion succeeds, such as that of the previous token
 	}
