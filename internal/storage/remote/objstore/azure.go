@@ -285,7 +285,7 @@ func (a *Azure) send(ctx context.Context, request *azureRequest) (retriable bool
 	}
 
 	// An http.Client would follow redirects, and put the URL with its SAS token into errors.
-	resp, err := limited(a.transport, "the object store").RoundTrip(req)
+	resp, err := limited(recoveringTransport{a.transport}, "the object store").RoundTrip(req)
 	if errors.As(err, new(x509.UnknownAuthorityError)) {
 		return true, advised(ErrUnreachable, err.Error(), AuthorityAdvice)
 	}

@@ -10,6 +10,9 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/web"
 )
 
 // Limits on the retries that WithRetries enables.
@@ -84,15 +87,23 @@ func (s *S3) waitForRetry(ctx context.Context, retries *retrier, err error) bool
 // statusClientDisconnected is the nonstandard status of a server that believes that the client has closed the connection.
 const statusClientDisconnected = 499
 
-// reconnectingTransport stops reusing a connection that the server has abandoned. After an upload has stalled for 30 seconds, MinIO
-// may keep the connection open but reject every further request on it. Retries would keep such a connection alive forever.
-type reconnectingTransport struct{ next *http.Transport }
+// recoveringTransport gives the retry of a rejected request a chance to succeed.
+//
+// It stops reusing a connection that the server has abandoned. After an upload has stalled for 30 seconds, MinIO may keep the
+// connection open but reject every further request on it. Retries would keep such a connection alive forever.
+//
+// It also withholds a 429 until its Retry-After has passed or the attempt has timed out, because the S3 client ignores that header.
+type recoveringTransport struct{ next *http.Transport }
 
 // RoundTrip implements http.RoundTripper.
-func (t reconnectingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t recoveringTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	resp, err := t.next.RoundTrip(r)
-	if err == nil && resp.StatusCode == statusClientDisconnected {
+	switch {
+	case err != nil:
+	case resp.StatusCode == statusClientDisconnected:
 		t.next.CloseIdleConnections() // the same stall may have affected the others
+	case resp.StatusCode == http.StatusTooManyRequests:
+		sched.SleepUnless(r.Context().Done(), web.RetryAfter(resp))
 	}
 	return resp, err
 }

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 // breakOff sends half of h's response.
@@ -44,6 +45,36 @@ func TestBrokenResponsesAreRepeated(t *testing.T) {
 	must(t, s.Get(t.Context(), "x/0", 0, buf))
 	if listed := fmt.Sprint(names(t, s, "x/")); string(buf) != "data" || listed != "[x/0:4 x/1:4 x/2:4 x/3:4]" {
 		t.Errorf("read %q and listed %s", buf, listed)
+	}
+}
+
+func TestRetriesWaitForRetryAfter(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{"S3", "Azure"} {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			var requests atomic.Int32
+			throttle := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				if requests.Add(1) == 1 {
+					w.Header().Set("Retry-After", "1")
+					w.WriteHeader(http.StatusTooManyRequests)
+				}
+			})
+			var store Store = serve(t, throttle, nil)
+			if kind == "Azure" {
+				server := httptest.NewServer(throttle)
+				defer server.Close()
+				azure, err := NewAzure(AzureOptions{Host: azureHost, Container: "logs", Endpoint: server.URL + "/acct", Key: "a2V5"})
+				must(t, err)
+				store = azure
+			}
+
+			began := time.Now()
+			must(t, store.Put(t.Context(), "x", []byte("data")))
+			if waited := time.Since(began); waited < time.Second || requests.Load() != 2 {
+				t.Errorf("sent %d requests in %v, want two with a second between them", requests.Load(), waited)
+			}
+		})
 	}
 }
 

@@ -87,7 +87,7 @@ func NewS3(opts S3Options) (*S3, error) {
 	}
 	store.transport.MaxIdleConnsPerHost = idleConnections
 	store.transport.ResponseHeaderTimeout = 0 // every request has its own deadline
-	options.Transport = limited(pagingTransport{reconnectingTransport{store.transport}}, "the object store")
+	options.Transport = limited(pagingTransport{recoveringTransport{store.transport}}, "the object store")
 
 	if opts.PathStyle != nil {
 		options.BucketLookup = minio.BucketLookupDNS
