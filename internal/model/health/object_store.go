@@ -94,15 +94,14 @@ func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
 			}
 		})
 
-	summary := "garbage collection of the object store has stopped on "
-	outcome, effect := "The last run failed: ", " Expired and deleted records stay in the store."
+	summary, outcome := "garbage collection of the object store has stopped on ", "The last run failed: "
 	remedy := "Resolve the error. The next run starts within storage.gc.interval.ms."
 	if slices.ContainsFunc(stores, func(store ObjectStore) bool { return store.Contested }) {
 		remedy = "Shut down the copy of this cluster, if there is one. Then run brolga storage claim."
 	} else if slices.ContainsFunc(stores, func(store ObjectStore) bool { return strings.HasPrefix(store.CollectionError, SkippedObjects) }) {
-		summary, outcome, effect = "garbage collection of the object store has skipped objects on ", "The last run ", ""
+		summary, outcome = "garbage collection of the object store has skipped objects on ", "The last run "
 	}
-	add(StorageGCSuspended, summary, effect, remedy,
+	add(StorageGCSuspended, summary, " Expired and deleted records stay in the store until their objects are deleted.", remedy,
 		func(store ObjectStore, errs *errorSet) {
 			switch {
 			case store.Contested:
