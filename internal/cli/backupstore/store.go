@@ -234,7 +234,8 @@ func Advise(err error) error {
 		advice string
 	}{
 		{objstore.ErrNoBucket, "check the URL and the endpoint"},
-		{objstore.ErrNoCredentials, "this command accesses the store itself, so set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"},
+		{objstore.ErrNoCredentials,
+			"this command accesses the store itself, so it needs a working AWS profile, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"},
 		{objstore.ErrCredentials, "check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and the endpoint if the server is not Amazon S3"},
 		{objstore.ErrDenied, "check the URL and the permissions of your credentials"},
 		{objstore.ErrRegion, "specify the bucket's region"},
