@@ -16,6 +16,9 @@ var readsBytes = []string{
 	"base/vfs/", "cli/kafka/cluster/storage_info.go", "cli/kafka/dumplog/", "client/monitor/history/", "launch/daemon/seed.go",
 	"launch/kubernetes/api.go", "launch/lab/properties.go", "model/wire/gen/", "service/console/clusters.go", "service/console/ui/",
 
+	// AWS's SDK reads these files itself, so a byte order mark must be detected rather than removed.
+	"model/auth/awscreds/source.go",
+
 	// The operating system's files.
 	"cli/brolga/health/", "cli/kafka/server/server_stop.go", "cli/nodeinfo/local_process.go", "launch/container/host.go",
 	"launch/host/container.go", "launch/host/memory_limit.go",
