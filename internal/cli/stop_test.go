@@ -194,7 +194,7 @@ func silentResolver(t *testing.T) []string {
 	}
 	t.Cleanup(func() { server.Close() })
 	conf := filepath.Join(t.TempDir(), "resolv.conf")
-	if err := os.WriteFile(conf, []byte("nameserver "+address+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(conf, []byte("nameserver "+address+"\noptions timeout:30 attempts:5\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	within := []string{"unshare", "--mount", "sh", "-c", "mount --bind " + conf + ` /etc/resolv.conf && exec "$@"`, "sh"}
@@ -240,7 +240,8 @@ func TestEveryToolStops(t *testing.T) {
 	env, _, _ := clitest.Env("")
 	for section, commands := range families(env) {
 		for _, cmd := range commands {
-			if section != setup { // these never wait
+			// The commands for the setup never wait, and work waits for its jobs until a second signal.
+			if section != setup && cmd.Name() != "work" {
 				add(cmd.Name())
 			}
 		}

@@ -33,7 +33,7 @@ func TestResetDeletesOnlyItsOwnTopicsAndOnlyAfterSuccess(t *testing.T) {
 		}
 	}
 	clitest.StreamsMember{Group: "orders", Process: "a", Topology: clitest.CountingTopology("orders", "in")}.Join(t, bootstrap)()
-	clitest.StreamsMember{Group: "orders-eu", Process: "b", Topology: clitest.CountingTopology("orders-eu", "in")}.Join(t, bootstrap)
+	leaveEU := clitest.StreamsMember{Group: "orders-eu", Process: "b", Topology: clitest.CountingTopology("orders-eu", "in")}.Join(t, bootstrap)
 
 	const reset = "kafka-streams-application-reset --application-id orders "
 	all := []string{own, ownStoreEU, foreign}
@@ -52,6 +52,9 @@ func TestResetDeletesOnlyItsOwnTopicsAndOnlyAfterSuccess(t *testing.T) {
 		{reset + "--input-topics in", "Keeping topic " + foreign, 0, []string{foreign}},
 		{reset + "--internal-topics " + foreign, "Deleting specified internal topics [" + foreign, 0, nil},
 	} {
+		if step.left == nil {
+			leaveEU() // the broker would create the changelog of a running application again
+		}
 		if code, output := run(step.line); code != step.code || !strings.Contains(output, step.output) {
 			t.Errorf("%s: got exit code %d, want %d and %q:\n%s", step.line, code, step.code, step.output, output)
 		}
