@@ -187,8 +187,8 @@ func readProfiles(files []string) (map[string]map[string]string, error) {
 		for _, section := range file.Sections() {
 			name, prefixed := strings.CutPrefix(section.Name(), "profile ")
 			name = strings.TrimSpace(name)
-			if prefixed != (i == 0) && name != "default" {
-				continue // the config file requires the prefix, and the credentials file forbids it
+			if inConfig := i == 0; prefixed != inConfig && section.Name() != "default" {
+				continue // the config file requires the prefix, except for the default, and the credentials file forbids it
 			}
 
 			settings := map[string]string{}

@@ -258,6 +258,12 @@ func TestProfileThatDisappearsIsNotReplaced(t *testing.T) {
 	expectError(t, s, "the AWS profile default")
 }
 
+func TestCredentialsFileHasNoPrefixedProfiles(t *testing.T) {
+	const secret = "\naws_secret_access_key=s\n"
+	newMachine(t).write(t, ".aws/credentials", "[default]\naws_access_key_id=A"+secret+"[profile default]\naws_access_key_id=B"+secret)
+	expectKey(t, New("", ""), "A")
+}
+
 func TestMetadataServiceCanBeDisabled(t *testing.T) {
 	m := newMachine(t)
 	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
