@@ -425,6 +425,12 @@ func TestWorkWaitsForRoomInTheGroup(t *testing.T) {
 	w.stop(1, 0, 0, 0)
 }
 
+func TestWorkNamesTheInvalidLineOfAHeaderFile(t *testing.T) {
+	s := startJobs(t)
+	s.run(`printf 'A: b\r\n \r\nBearer secret\r\n' > headers`)
+	s.exits(2, "brolga work g jobs --post http://"+freeAddress(t)+" --header 'C: d' --header-file headers", "line 3 of headers")
+}
+
 func TestWorkKeepsItsJobUntilAScriptIsRepaired(t *testing.T) {
 	s := startJobs(t)
 	s.run(`brolga produce jobs --value a; printf '#!/bin/sh\r\ncat\r\n' > crlf.sh; chmod +x crlf.sh`)

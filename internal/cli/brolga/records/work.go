@@ -101,16 +101,20 @@ func (w *work) readHeaders() (http.Header, error) {
 		if err != nil {
 			return nil, err
 		}
-		lines = append(lines, strings.FieldsFunc(string(text), func(r rune) bool { return r == '\r' || r == '\n' })...)
+		lines = append(lines, strings.Split(string(text), "\n")...)
 	}
 
 	header := http.Header{}
-	for _, line := range lines {
-		name, value, ok := strings.Cut(line, ":")
-		if !ok || !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
+	for i, line := range lines {
+		name, value, ok := strings.Cut(strings.TrimSpace(line), ":")
+		switch {
+		case ok && httpguts.ValidHeaderFieldName(name) && httpguts.ValidHeaderFieldValue(value):
+			header.Add(name, strings.TrimSpace(value))
+		case i < len(w.headers):
 			return nil, native.Usagef("invalid header: expected 'Name: value'")
+		case ok || name != "": // the line is not blank
+			return nil, native.Usagef("invalid header in line %d of %s: expected 'Name: value'", i-len(w.headers)+1, w.headerFile)
 		}
-		header.Add(name, strings.TrimSpace(value))
 	}
 	return header, nil
 }
