@@ -33,7 +33,8 @@ func TestResetDeletesOnlyItsOwnTopicsAndOnlyAfterSuccess(t *testing.T) {
 		}
 	}
 	clitest.StreamsMember{Group: "orders", Process: "a", Topology: clitest.CountingTopology("orders", "in")}.Join(t, bootstrap)()
-	leaveEU := clitest.StreamsMember{Group: "orders-eu", Process: "b", Topology: clitest.CountingTopology("orders-eu", "in")}.Join(t, bootstrap)
+	memberEU := clitest.StreamsMember{Group: "orders-eu", Process: "b", Topology: clitest.CountingTopology("orders-eu", "in")}
+	leaveEU := memberEU.Join(t, bootstrap)
 
 	const reset = "kafka-streams-application-reset --application-id orders "
 	all := []string{own, ownStoreEU, foreign}

@@ -395,7 +395,8 @@ func TestWorkGivesAJobOfAnyPartitionToAnIdleWorker(t *testing.T) {
 	s.run("brolga topic create many -p 3")
 	next := serveJobs(t, address)
 	w := s.work("g many --workers 3 --post http://" + address)
-	s.soonExits(0, `"$BINARY" share-groups --bootstrap-server `+s.address+` --describe --group g --members | grep -cE 'many:[0-9]( |$)'`, "^3$")
+	members := `"$BINARY" share-groups --bootstrap-server ` + s.address + ` --describe --group g --members`
+	s.soonExits(0, members+` | grep -cE 'many:[0-9]( |$)'`, "^3$")
 
 	s.run("seq 3 | brolga produce many --partition 0")
 	running := []call{next(), next(), next()}
