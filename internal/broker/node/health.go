@@ -105,7 +105,7 @@ func (n *Node) partitionHealth(image *metadata.Image) health.Partitions {
 			if p.Leader == metadata.NoLeader || len(p.ISR) < len(p.Replicas) {
 				all.Degraded = append(all.Degraded, health.Partition{
 					Topic: t.Name, Number: int32(number), Leader: p.Leader,
-					Replicas: p.Replicas, ISR: p.ISR, Adding: p.AddingReplicas, MinISR: int(n.topicSettings(image, t.Name).MinInsyncReplicas),
+					Replicas: p.Replicas, ISR: p.ISR, Adding: p.AddingReplicas, MinISR: n.minISR(image, t.Name),
 				})
 			}
 		}

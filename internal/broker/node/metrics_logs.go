@@ -17,7 +17,7 @@ func (n *Node) ledPartitions() iter.Seq[metrics.LedPartition] {
 					continue
 				}
 				if minISR < 0 {
-					minISR = int(n.topicSettings(image, t.Name).MinInsyncReplicas)
+					minISR = n.minISR(image, t.Name)
 				}
 
 				led := metrics.LedPartition{Topic: t.Name, Partition: int32(number), Replicas: len(p.Replicas), InSync: len(p.ISR)}

@@ -126,7 +126,7 @@ func (n *Node) replicaCounts() metrics.ReplicaCounts {
 				continue
 			}
 			if minISR < 0 {
-				minISR = int(n.topicSettings(image, t.Name).MinInsyncReplicas)
+				minISR = n.minISR(image, t.Name)
 			}
 			countLed(&counts, p, min(minISR, len(p.Replicas)))
 		}

@@ -220,6 +220,12 @@ func (n *Node) topicSettings(image *metadata.Image, topic string) config.TopicSe
 	return config.ResolveTopic(image.Config(metadata.TopicResource, topic), n.effectiveIn(image).Lookup)
 }
 
+// minISR returns a topic's min.insync.replicas. Unlike topicSettings, it is cheap enough to call for every topic.
+func (n *Node) minISR(image *metadata.Image, topic string) int {
+	replicas, _ := config.ElectionSettings(image.Config(metadata.TopicResource, topic), n.effectiveIn(image).Lookup)
+	return replicas
+}
+
 // offsetsMaxMessageBytes returns the maximum batch size of __consumer_offsets.
 func (n *Node) offsetsMaxMessageBytes() int {
 	return int(n.topicSettings(n.publisher.Image(), metadata.OffsetsTopic).MaxMessageBytes)
