@@ -3,6 +3,7 @@
 //
 //	bench perf-test [-dir DIR] [-compression LIST]  compare under Kafka's Java perf tests (make bench NAME=perf-test)
 //	bench durable [-pairs 7] [name …]               measure the cost of log.durability=fsync (make bench NAME=durable)
+//	bench features [-scale 1] [name …]              look for slow features (make bench NAME=features)
 //	bench workload [-cases LIST] [-report DIR]      compare clusters under real clients (make bench NAME=workload)
 //	bench [-brolga bin/brolga] [-pairs 5] [name …]  compare with the baseline broker (make bench NAME=baseline)
 //	bench kafka [-pairs 5] [-warm 1m] [name …]      compare with Apache Kafka (make bench NAME=kafka)
@@ -30,6 +31,7 @@
 //	vskafka         bench kafka
 //	perftools       bench perf-test
 //	durable         bench durable
+//	features        bench features
 //	workload/suite  bench workload
 //	scale           bench scale
 //	steady          bench steady

@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/bench/baseline"
 	"github.com/brolga-io/brolga/bench/brokers"
 	"github.com/brolga-io/brolga/bench/durable"
+	"github.com/brolga-io/brolga/bench/features"
 	"github.com/brolga-io/brolga/bench/guard"
 	"github.com/brolga-io/brolga/bench/perftools"
 	"github.com/brolga-io/brolga/bench/scale"
@@ -27,6 +28,8 @@ func main() {
 		err = serveBaseline(args[1:])
 	case len(args) > 0 && args[0] == "durable":
 		err = durable.Run(args[1:])
+	case len(args) > 0 && args[0] == "features":
+		err = features.Run(args[1:])
 	case len(args) > 0 && args[0] == "guard":
 		err = guard.Run(args[1:])
 	case len(args) > 0 && args[0] == "kafka":

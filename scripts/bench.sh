@@ -4,6 +4,7 @@
 #   durable     measure fsync against os and Kafka, also on slow disks (make deps DEPS=clients, 25 minutes); ARGS="-pairs 3 produce"
 #   perf-test   compare brolga and Kafka under Kafka's Java perf tests (make deps DEPS=kafka, 17 minutes); ARGS="-dir /dev/shm"
 #   key-order   compare a share group that keeps keys in order with a consumer group (make deps DEPS=clients, 3 minutes)
+#   features    time each feature at two sizes (make deps DEPS="clients readers", 5 minutes); ARGS="-scale 4 consume apply"
 #   baseline    compare single operations with a minimal broker; ARGS="produce fetch-tail" selects by name or prefix
 #   kafka       the same with Apache Kafka (make deps); ARGS="-quick -report FILE produce startup"
 #   workload    compare brolga and Kafka under real clients (45 minutes); ARGS="-report DIRECTORY -bootstrap-server HOST:PORT"
@@ -33,7 +34,7 @@ name=${1:-}
 [ $# = 0 ] || shift
 case $name in
   baseline) program bench ./bench "$@" ;;
-  durable | perf-test | kafka | workload | scale | guard) program bench ./bench "$name" "$@" ;;
+  durable | features | perf-test | kafka | workload | scale | guard) program bench ./bench "$name" "$@" ;;
   steady) program bench ./bench steady -report bin "$@" ;;
   tiered)
     once ./test/e2e/tiering ./internal/storage/remote/remotelog "$@"

@@ -46,6 +46,18 @@ func (k Kind) With(overrides ...string) Kind {
 	return k
 }
 
+// WithOnFirst returns k with additional settings for its first node, such as the address of a service.
+func (k Kind) WithOnFirst(overrides ...string) Kind {
+	first, others := k.With(overrides...).args, k.args
+	k.args = func(at []Node, i int) []string {
+		if i == 0 {
+			return first(at, i)
+		}
+		return others(at, i)
+	}
+	return k
+}
+
 // Baseline runs the minimal broker of package baseline. self is the path of the bench command, which serves it.
 func Baseline(self string) Kind {
 	return Kind{Name: "baseline", nodes: 1, args: func(at []Node, i int) []string {

@@ -2,7 +2,6 @@ package brokers
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"os"
 	"strconv"
@@ -65,18 +64,35 @@ func (b *Cluster) RSS() (int, error) {
 }
 
 // PeakRSS returns the first process's peak RSS in bytes.
-func (b *Cluster) PeakRSS() (int, error) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", b.pid()))
+func (b *Cluster) PeakRSS() (int, error) { return PeakRSSOf(b.pid()) }
+
+// PeakRSSOf returns a running process's peak RSS in bytes.
+func PeakRSSOf(pid int) (int, error) {
+	kb, err := processFigure(pid, "status", "VmHWM:")
+	return kb << 10, err
+}
+
+// WrittenBytes returns the bytes that all processes have written to sockets and files. It omits a process whose count is unreadable.
+func (b *Cluster) WrittenBytes() (sum int) {
+	for _, p := range b.processes {
+		written, _ := processFigure(p.Pid(), "io", "wchar:")
+		sum += written
+	}
+	return sum
+}
+
+// processFigure returns the number after a label in one of a process's files in /proc.
+func processFigure(pid int, file, label string) (int, error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, file))
 	if err != nil {
 		return 0, err
 	}
-	_, rest, found := bytes.Cut(text, []byte("VmHWM:"))
+	_, rest, _ := bytes.Cut(text, []byte(label))
 	fields := bytes.Fields(rest)
-	if !found || len(fields) == 0 {
-		return 0, errors.New("VmHWM not found in the process status")
+	if len(fields) == 0 {
+		return 0, fmt.Errorf("failed to find %s in /proc/%d/%s", label, pid, file)
 	}
-	kb, err := strconv.Atoi(string(fields[0]))
-	return kb << 10, err
+	return strconv.Atoi(string(fields[0]))
 }
 
 // Descriptors returns the number of open files of the first process.
