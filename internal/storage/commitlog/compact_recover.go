@@ -69,7 +69,7 @@ func (l *Log) completeSwaps(names []string) error {
 	}
 
 	for _, step := range [][]string{logs, indexes} {
-		if err := l.env.FS.SyncDir(l.Dir()); err != nil {
+		if err := l.syncDir(); err != nil {
 			return l.storageErr("sync", err)
 		}
 		for _, name := range step {
@@ -78,7 +78,7 @@ func (l *Log) completeSwaps(names []string) error {
 			}
 		}
 	}
-	return l.storageErr("sync", l.env.FS.SyncDir(l.Dir()))
+	return l.storageErr("sync", l.syncDir())
 }
 
 // swapEndOffset returns the offset after the last batch of a .swap log.

@@ -114,7 +114,7 @@ func (l *Log) renameToSwap(out *cleanedSegment) error {
 	if err := l.env.FS.Rename(out.path(logSuffix), l.path(base, logSuffix+swapSuffix)); err != nil {
 		return err
 	}
-	return l.env.FS.SyncDir(l.Dir())
+	return l.syncDir()
 }
 
 // replaceGroup replaces the group with seg in the segment list and retires the old segments, so that they cannot reopen their
@@ -159,7 +159,7 @@ func (l *Log) completeSwap(group []source, out *cleanedSegment) error {
 	}
 
 	// Only the .swap name tells recovery to remove the sources, so their removal must be durable before that name disappears.
-	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
+	if err := l.syncDir(); err != nil {
 		return err
 	}
 	if err := l.env.FS.Rename(l.path(base, logSuffix+swapSuffix), l.path(base, logSuffix)); err != nil {
@@ -167,14 +167,14 @@ func (l *Log) completeSwap(group []source, out *cleanedSegment) error {
 	}
 
 	// While the log file is still a .swap, recovery would remove a transaction index under its final name as that of a source.
-	if err := l.env.FS.SyncDir(l.Dir()); err != nil || !out.hasTxnIndex {
+	if err := l.syncDir(); err != nil || !out.hasTxnIndex {
 		return err
 	}
 
 	if err := l.env.FS.Rename(l.path(base, txnSuffix+swapSuffix), l.path(base, txnSuffix)); err != nil {
 		return err
 	}
-	return l.env.FS.SyncDir(l.Dir())
+	return l.syncDir()
 }
 
 // writeSealed writes the indexes of a new sealed segment. They are not synced, because missing entries are rebuilt from

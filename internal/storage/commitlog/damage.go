@@ -133,7 +133,7 @@ func (l *Log) restoreActive() error {
 
 	err := l.copyTail(seg, 0, path)
 	if err == nil {
-		err = l.env.FS.SyncDir(l.Dir())
+		err = l.syncDir()
 	}
 	if err != nil {
 		return l.failLocked("restore the deleted active segment of", err)

@@ -91,7 +91,7 @@ func (l *Log) SyncIdentity(threads int) error {
 
 	syncs := []func() error{
 		l.syncPartitionMetadata,
-		func() error { return l.env.FS.SyncDir(l.Dir()) },
+		l.syncDir,
 		func() error { return l.env.FS.SyncDir(filepath.Dir(l.Dir())) },
 	}
 	err := sched.Scheduler{}.Parallel(len(syncs), threads, func(i int) error { return syncs[i]() })

@@ -88,12 +88,3 @@ func (e *storageError) Error() string {
 }
 func (e *storageError) Unwrap() error        { return e.err }
 func (e *storageError) Is(target error) bool { return target == ErrStorage }
-
-// storageErr wraps the error of a file operation, so that it matches ErrStorage. It returns nil, ErrStorage and ErrCorrupt
-// unchanged. op completes the message "failed to <op> <directory>".
-func (l *Log) storageErr(op string, err error) error {
-	if err == nil || errors.Is(err, ErrStorage) || errors.Is(err, ErrCorrupt) {
-		return err
-	}
-	return &storageError{dir: l.Dir(), op: op, err: err}
-}

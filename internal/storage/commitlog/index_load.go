@@ -158,11 +158,6 @@ func checkOrder(base, next int64, h *batch.Header) error {
 	return nil
 }
 
-// corruptErr returns a CorruptError for the batch at position pos of seg. It does not mark the segment; see MarkCorrupt.
-func (l *Log) corruptErr(seg *segment, pos, offset int64, reason string) error {
-	return &CorruptError{File: l.path(seg.base, logSuffix), Position: pos, Offset: offset, Reason: reason, seg: seg}
-}
-
 // resetIndexes clears both indexes.
 func (l *Log) resetIndexes(seg *segment, index *indexes) error {
 	for _, suffix := range [...]string{indexSuffix, timeSuffix} {

@@ -39,8 +39,7 @@ type Options struct {
 
 // Log is the log of a partition. It is safe for concurrent use.
 type Log struct {
-	dir  atomic.Pointer[string] // changes when the log moves to another data directory
-	env  *Env
+	directory
 	opts openState
 	cfg  atomic.Pointer[Config]
 
@@ -135,8 +134,12 @@ type openState struct {
 	journaled                  func(offset int64) bool
 }
 
-// Dir returns the directory of the log.
-func (l *Log) Dir() string { return *l.dir.Load() }
+func newLog(dir string, env *Env) *Log {
+	l := new(Log)
+	l.env = env
+	l.dir.Store(&dir)
+	return l
+}
 
 // Config returns the current configuration, which the caller must not modify.
 func (l *Log) Config() *Config { return l.cfg.Load() }

@@ -79,13 +79,13 @@ func (p *LossPlan) write(part *lossPart) (size int64, err error) {
 		}
 	}
 	if err == nil {
-		err = l.env.FS.SyncDir(l.Dir()) // the copy must be durable before the original is replaced
+		err = l.syncDir() // the copy must be durable before the original is replaced
 	}
 	if err == nil {
 		err = l.env.FS.Rename(path+cleanedSuffix, path)
 	}
 	if err == nil {
-		err = l.env.FS.SyncDir(l.Dir())
+		err = l.syncDir()
 	}
 	return size, err
 }

@@ -65,8 +65,8 @@ type lossPlanner struct {
 
 // PlanLoss reads the whole log in dir, which must not be open, and returns what has been lost. It changes nothing.
 func PlanLoss(dir string, opts Options) (*LossPlan, error) {
-	l := &Log{env: opts.Env, loadedState: new(loadedState)}
-	l.dir.Store(&dir)
+	l := newLog(dir, opts.Env)
+	l.loadedState = new(loadedState)
 
 	planner := &lossPlanner{LossPlan: LossPlan{l: l}, epoch: batch.NoLeaderEpoch, timestampMs: batch.NoTimestamp}
 	files, err := planner.readState(opts)

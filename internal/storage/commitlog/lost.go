@@ -51,7 +51,7 @@ func (l *Log) SaveTail(offset int64, admit func(bytes int) bool) error {
 		}
 		at = 0
 	}
-	return l.storageErr("sync", l.env.FS.SyncDir(l.Dir()))
+	return l.storageErr("sync", l.syncDir())
 }
 
 // noteCopies records whether a listing of the directory has files for LostFiles.

@@ -253,7 +253,7 @@ func (l *Log) forgetManifest() error {
 		return nil
 	}
 	if err == nil {
-		err = l.env.FS.SyncDir(l.Dir())
+		err = l.syncDir()
 	}
 	return l.storageErr("remove the manifest in", err)
 }

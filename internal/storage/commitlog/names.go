@@ -2,7 +2,6 @@ package commitlog
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,10 +35,6 @@ const offsetDigits = 20
 
 func offsetName(offset int64, suffix string) string {
 	return fmt.Sprintf("%0*d%s", offsetDigits, offset, suffix)
-}
-
-func (l *Log) path(offset int64, suffix string) string {
-	return filepath.Join(l.Dir(), offsetName(offset, suffix))
 }
 
 // parseOffsetName splits "<20 digits><suffix>".

@@ -3,7 +3,6 @@ package commitlog
 import (
 	"errors"
 	"io/fs"
-	"path/filepath"
 	"sort"
 )
 
@@ -11,7 +10,8 @@ import (
 // the log has no segments, loading is deferred until first use. Otherwise Open recovers the log: it verifies the
 // unsynced data, truncates a torn write, and returns ErrCorrupt if it finds damage below the recovery point.
 func Open(dir string, opts Options) (*Log, error) {
-	l := &Log{env: opts.Env, opts: openState{
+	l := newLog(dir, opts.Env)
+	l.opts = openState{
 		recoveryPoint: opts.RecoveryPoint,
 		logStart:      opts.LogStartOffset,
 		watermark:     opts.HighWatermark,
@@ -20,8 +20,7 @@ func Open(dir string, opts Options) (*Log, error) {
 		dirPending:    opts.CreateOnFirstUse,
 		adopt:         opts.Adopt,
 		syncedAcks:    opts.SyncedAcks,
-	}}
-	l.dir.Store(&dir)
+	}
 	l.cfg.Store(opts.Config)
 	l.fence.Store(-1) // no leader epoch is known yet
 	l.truncatedTo.Store(noTruncation)
@@ -58,12 +57,6 @@ func Open(dir string, opts Options) (*Log, error) {
 		return nil, err
 	}
 	return l, nil
-}
-
-// readDir lists the directory of the log.
-func (l *Log) readDir() ([]fs.DirEntry, error) {
-	entries, err := l.env.FS.ReadDir(l.Dir())
-	return entries, l.storageErr("list", err)
 }
 
 // Load loads the log if Open deferred that. Operations call it implicitly; an owner can call it to detect errors early.
@@ -233,14 +226,4 @@ func (l *Log) classifyFiles(entries []fs.DirEntry, saved *manifest) (dirListing,
 	sort.Slice(listing.logs, func(i, j int) bool { return listing.logs[i].base < listing.logs[j].base })
 	sort.Slice(listing.snapshots, func(i, j int) bool { return listing.snapshots[i] < listing.snapshots[j] })
 	return listing, nil
-}
-
-func (l *Log) join(name string) string { return filepath.Join(l.Dir(), name) }
-
-func (l *Log) removeIfExists(path string) error {
-	err := l.env.FS.Remove(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return err
 }

@@ -248,13 +248,13 @@ func (l *Log) installPrefix(part *prefixSegment, path string) error {
 
 	err := l.writePrefixIndexes(part, seg)
 	if err == nil {
-		err = l.env.FS.SyncDir(l.Dir())
+		err = l.syncDir()
 	}
 	if err == nil {
 		err = l.env.FS.Rename(path, l.path(part.base, logSuffix))
 	}
 	if err == nil {
-		err = l.env.FS.SyncDir(l.Dir())
+		err = l.syncDir()
 	}
 	l.closeSegment(seg)
 

@@ -88,7 +88,7 @@ func (l *Log) recoverOnceLocked() error {
 
 	// The removals must be durable before appends reuse the offsets, or a second crash could bring the old files back.
 	if l.flush.dirDirty {
-		if err := l.env.FS.SyncDir(l.Dir()); err != nil {
+		if err := l.syncDir(); err != nil {
 			return l.storageErr("sync", err)
 		}
 	}

@@ -1,9 +1,7 @@
 package commitlog
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/model/cleanup"
@@ -191,7 +189,7 @@ func (l *Log) expireOldestLocked(count int) error {
 
 	if l.flush.dirDirty {
 		// The new segment and snapshot must be durable before anything is deleted.
-		if err := l.env.FS.SyncDir(l.Dir()); err != nil {
+		if err := l.syncDir(); err != nil {
 			return l.failLocked("sync", err)
 		}
 	}
@@ -296,7 +294,7 @@ func (l *Log) renameDeleted(seg *segment) error {
 		// Sync the rename of the log file separately, because a power failure may lose any subset of unsynced renames.
 		// A missing later segment would look like a lost tail, and a segment without its transaction index would appear
 		// to have no aborted transactions.
-		if err := l.env.FS.SyncDir(l.Dir()); err != nil {
+		if err := l.syncDir(); err != nil {
 			return err
 		}
 	}
@@ -312,14 +310,6 @@ func (l *Log) scheduleRemovalLocked(seg *segment, nowMs int64) {
 	if len(l.deletedSegments) == 1 {
 		l.reportDeleteDueLocked()
 	}
-}
-
-func (l *Log) renameIfExists(from, to string) error {
-	err := l.env.FS.Rename(from, to)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return err
 }
 
 // RemoveDeleted removes the files of deleted segments whose file.delete.delay.ms has elapsed. Appends continue while it

@@ -49,7 +49,7 @@ func (l *Log) syncDirEntriesLocked() error {
 	if len(l.segmentList()) == 0 || l.flush.segmentsDurable == l.flush.segmentsCreated {
 		return nil
 	}
-	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
+	if err := l.syncDir(); err != nil {
 		return l.failLocked("sync", err)
 	}
 	return nil

@@ -74,7 +74,7 @@ func (l *Log) keepSalvagedLocked(list []*segment, at, offset int64, suffix strin
 			err = l.copyTail(seg, at, name(seg, at))
 		}
 		if err == nil {
-			err = l.env.FS.SyncDir(l.Dir())
+			err = l.syncDir()
 		}
 		if err != nil {
 			return l.storageErr("preserve the corrupt data of", err)
@@ -159,7 +159,7 @@ func (l *Log) ReleaseSalvaged(onlyCopy bool) (lost []string, err error) {
 	if len(lost) == 0 {
 		return nil, nil // a file that reappears after a crash is deleted again
 	}
-	return lost, l.storageErr("sync", l.env.FS.SyncDir(l.Dir()))
+	return lost, l.storageErr("sync", l.syncDir())
 }
 
 // unusedLostPath returns the path for a file whose records are lost. An earlier loss at the same position keeps its file.

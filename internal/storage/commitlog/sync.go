@@ -279,7 +279,7 @@ func (j *syncJob) run() error {
 
 	// One directory sync covers both the new files and the rename of the epoch checkpoint.
 	if j.syncDir || j.epochs != nil {
-		if err := j.l.env.FS.SyncDir(j.l.Dir()); err != nil {
+		if err := j.l.syncDir(); err != nil {
 			return err
 		}
 	}
@@ -304,23 +304,6 @@ func (l *Log) syncTxnIndex(base int64) error { return l.syncFile(l.path(base, tx
 // syncPartitionMetadata makes the topic ID durable together with the first records (Kafka's
 // UnifiedLog.maybeFlushMetadataFile). The file was written without a sync.
 func (l *Log) syncPartitionMetadata() error { return l.syncFile(l.join(partitionMetadataName)) }
-
-// syncFile syncs a file if it exists.
-func (l *Log) syncFile(name string) error {
-	f, err := l.env.FS.Open(name, os.O_RDWR, 0)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-
-	err = f.Datasync()
-	if cerr := f.Close(); err == nil {
-		err = cerr
-	}
-	return err
-}
 
 // lowerRecoveryPointLocked prepares for a truncation to offset. The lower recovery point must be durable before any
 // data is removed; otherwise a crash would look like corruption.

@@ -168,7 +168,7 @@ func (l *Log) unmarkTieredLocked() error {
 	if err := l.removeIfExists(l.path(l.tier.marker, tieredMarkerSuffix)); err != nil {
 		return l.failLocked("remove the tiered storage marker in", err)
 	}
-	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
+	if err := l.syncDir(); err != nil {
 		return l.failLocked("sync", err)
 	}
 
@@ -316,7 +316,7 @@ func (l *Log) evictOldest(below int64) (*segment, error) {
 	if err := l.keepEvictedBatches(list[0], list[1]); err != nil {
 		return nil, err
 	}
-	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
+	if err := l.syncDir(); err != nil {
 		return nil, l.fail("sync", err)
 	}
 

@@ -120,7 +120,7 @@ func (l *Log) skipToLocked(offset int64, epochs []epochEntry, state *producers) 
 		return err
 	}
 	// The topic ID may not be durable yet, because it is normally synced with the first records.
-	if err := errors.Join(l.syncPartitionMetadata(), l.env.FS.SyncDir(l.Dir())); err != nil {
+	if err := errors.Join(l.syncPartitionMetadata(), l.syncDir()); err != nil {
 		return l.failLocked("sync", err)
 	}
 
@@ -141,7 +141,7 @@ func (l *Log) skipToLocked(offset int64, epochs []epochEntry, state *producers) 
 		return err
 	}
 
-	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
+	if err := l.syncDir(); err != nil {
 		return l.failLocked("sync", err)
 	}
 	// The owner may checkpoint this value at any moment. If a crash then undid the rename, the log would end below its
@@ -190,7 +190,7 @@ func (l *Log) keepDivergedLocked(remote *epochCache, end, start int64) (kept int
 		}
 
 		if err == nil {
-			err = l.env.FS.SyncDir(l.Dir())
+			err = l.syncDir()
 		}
 		if err == nil {
 			err = l.removeSegments([]*segment{seg}) // its remaining files
@@ -285,7 +285,7 @@ func (l *Log) RepairState(state RemoteState) error {
 	if err := l.saveEpochsLocked(l.epochsToWriteLocked()); err != nil {
 		return err
 	}
-	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
+	if err := l.syncDir(); err != nil {
 		return l.failLocked("sync", err)
 	}
 

@@ -178,7 +178,7 @@ func (l *Log) afterTruncateLocked(seg *segment, end int64) error {
 
 	// The removals must be durable before mu is released and the offsets are reused. Recovery would trust a snapshot of the
 	// old records if it reappeared.
-	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
+	if err := l.syncDir(); err != nil {
 		return l.failLocked("sync", err)
 	}
 	return nil
@@ -313,7 +313,7 @@ func (l *Log) replaceSegmentsLocked(list []*segment, offset int64) (*segment, er
 	if err != nil {
 		return nil, err
 	}
-	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
+	if err := l.syncDir(); err != nil {
 		return nil, l.failLocked("sync", err)
 	}
 	if err := l.removeSegments(others); err != nil {
