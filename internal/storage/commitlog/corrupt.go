@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 
 	"github.com/brolga-io/brolga/internal/base/vfs"
@@ -24,49 +22,13 @@ func (l *Log) MarkCorrupt(err error) (first bool) {
 	}
 
 	if !l.loaded.Load() {
-		l.anyCorrupt.Store(true)
-		return !l.reportedUnopenable.Swap(true) // each load attempt creates new segment values
+		return l.damage.reportUnopenable()
 	}
 	if corruption.seg == nil || !slices.Contains(l.segmentList(), corruption.seg) {
 		return false
 	}
-
-	l.anyCorrupt.Store(true)
-	corruption.seg.corrupt.CompareAndSwap(nil, corruption)
-	if corruption.seg.reported.Swap(true) {
-		return false
-	}
-
-	if corruption.End > 0 {
-		return true // the manifest reveals the damage again after a restart
-	}
-	// The file is only a hint for RecheckCorrupt. Without it, scrubbing or a read finds the batch again.
-	name := "." + strconv.FormatInt(corruption.Position, 10) + corruptMarkerSuffix
-	_ = vfs.WriteFile(l.env.FS, l.path(corruption.seg.base, name), nil)
-	return true
+	return l.damage.report(corruption)
 }
-
-// noteCorrupt marks a segment in which the log itself has found corruption, without an operation to return the error from.
-func (l *Log) noteCorrupt(e *CorruptError) {
-	l.anyCorrupt.Store(true)
-	if e.seg.corrupt.CompareAndSwap(nil, e) {
-		l.unreported.CompareAndSwap(nil, e)
-	}
-}
-
-// noteIfCorrupt passes corruption to noteCorrupt, and returns any other error.
-func (l *Log) noteIfCorrupt(err error) error {
-	var e *CorruptError
-	if !errors.As(err, &e) || e.seg == nil {
-		return err
-	}
-	l.noteCorrupt(e)
-	return nil
-}
-
-// corruptMarkerSuffix is the suffix of an empty file, "<segment base>.<position>.corrupt", that records the location of a
-// corrupt batch across restarts.
-const corruptMarkerSuffix = ".corrupt"
 
 // RecheckCorrupt returns ErrCorrupt, once, for corruption that no operation may have reported yet: damage that was found while
 // loading, and the first batch that was marked before the last restart and is still corrupt. It removes the hints before that
@@ -75,43 +37,19 @@ func (l *Log) RecheckCorrupt() error {
 	if !l.loaded.Load() {
 		return nil
 	}
-	if e := l.unreported.Load(); e != nil && l.unreported.CompareAndSwap(e, nil) {
-		return e
-	}
-	if !l.anyCorruptMarker.Load() || !l.anyCorruptMarker.Swap(false) { // the Load avoids a write in the common case
+	return l.damage.recheck(l.checkBatchAt)
+}
+
+// checkBatchAt verifies the batch that contains position pos of the segment at base, if any. The segment may have been rewritten since
+// pos was recorded, so unless an intact batch starts there, the batch is located by scanning from the start.
+func (l *Log) checkBatchAt(base, pos int64) error {
+	list := l.segmentList()
+	i := segmentFor(list, base)
+	if i < 0 || list[i].base != base {
 		return nil
 	}
 
-	entries, err := l.readDir()
-	if err != nil {
-		return err
-	}
-
-	list := l.segmentList()
-	for _, entry := range entries {
-		base, suffix, _ := parseOffsetName(entry.Name())
-		position, ok := strings.CutSuffix(suffix, corruptMarkerSuffix)
-		if !ok {
-			continue
-		}
-
-		pos, err := strconv.ParseInt(strings.TrimPrefix(position, "."), 10, 64)
-		if i := segmentFor(list, base); err == nil && i >= 0 && list[i].base == base {
-			if err := l.checkBatchAt(list[i], pos); err != nil {
-				return err // the hint stays, so that the next restart finds the batch again
-			}
-		}
-
-		if err := l.removeIfExists(l.join(entry.Name())); err != nil {
-			return l.storageErr("remove a corruption hint in", err)
-		}
-	}
-	return nil
-}
-
-// checkBatchAt verifies the batch in seg that contains position pos, if any. The segment may have been rewritten since
-// pos was recorded, so unless an intact batch starts there, the batch is located by scanning from the start.
-func (l *Log) checkBatchAt(seg *segment, pos int64) error {
+	seg := list[i]
 	view := segmentView{l: l, seg: seg, size: seg.size.Load(), bound: noTruncation}
 	if pos < 0 || pos >= view.size {
 		return nil
@@ -141,7 +79,7 @@ func (l *Log) checkBatchAt(seg *segment, pos int64) error {
 
 // Corrupt reports whether the log still contains a segment marked by MarkCorrupt. It neither loads nor locks the log.
 func (l *Log) Corrupt() bool {
-	if !l.anyCorrupt.Load() {
+	if !l.damage.anyCorrupt.Load() {
 		return false
 	}
 	return !l.loaded.Load() || l.Corruption() != nil // a log that cannot be loaded has no segments to check

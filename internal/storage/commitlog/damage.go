@@ -2,61 +2,10 @@ package commitlog
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"slices"
 )
-
-// A sealed segment is damaged if its file is missing, has the wrong size or belongs to another log. It stays in the segment
-// list, and openLog returns ErrCorrupt for it, so that no reader can mistake it for a gap left by retention or compaction.
-
-const reasonMissing = "the file is missing"
-
-// newHole returns a placeholder for the missing offsets [base, end).
-func (l *Log) newHole(base, end int64) *segment {
-	seg := newSegment(base, 0)
-	seg.txnSum.Store(Unknown)
-	l.markDamaged(seg, end, 0, reasonMissing)
-	return seg
-}
-
-// markDamaged marks seg, which should end at offset end. Read still serves the intact batches in its first readable bytes.
-func (l *Log) markDamaged(seg *segment, end, readable int64, reason string) {
-	e := &CorruptError{File: l.path(seg.base, logSuffix), Position: readable, Offset: seg.base, End: end, Reason: reason, seg: seg}
-	seg.damage.CompareAndSwap(nil, e)
-	l.noteCorrupt(e)
-}
-
-// missing reports whether the file of s is known not to exist.
-func (s *segment) missing() bool {
-	e := s.damage.Load()
-	return e != nil && e.Reason == reasonMissing
-}
-
-// checkSize marks seg as damaged, and returns the error, unless its file has the expected size.
-func (l *Log) checkSize(seg *segment, end, size, want int64) error {
-	if size == want {
-		return nil
-	}
-
-	readable := size
-	if size > want {
-		readable = 0 // probably the version from before a compaction, which has records that were deleted since
-	}
-	l.markDamaged(seg, end, readable, fmt.Sprintf("the file has %d bytes instead of %d", size, want))
-	return seg.damage.Load()
-}
-
-// confirmFile compares the file of seg with its entry in the manifest, on first use.
-func (l *Log) confirmFile(seg *segment, entry *sealedSegment, r io.ReaderAt) error {
-	if crc := firstCRC(r, entry.size); crc != Unknown && entry.firstCRC != Unknown && crc != entry.firstCRC {
-		l.markDamaged(seg, entry.end, 0, "the file does not start with the expected batch")
-		return seg.damage.Load()
-	}
-	seg.unconfirmed.Store(nil)
-	return nil
-}
 
 // explainMissing handles the error of opening seg. With Env.VerifyFiles, if seg is sealed and someone else has deleted its file, it
 // marks seg as damaged and returns ErrCorrupt. Otherwise it returns err.
@@ -75,7 +24,7 @@ func (l *Log) explainMissing(seg *segment, err error) error {
 		return err
 	}
 
-	l.markDamaged(seg, list[i+1].base, 0, reasonMissing)
+	l.damage.markDamaged(seg, list[i+1].base, 0, reasonMissing)
 	seg.log.close(l) // an open descriptor would keep the disk space in use
 	return seg.damage.Load()
 }
@@ -108,7 +57,7 @@ func (l *Log) checkFile(seg *segment, end int64) error {
 	if err != nil {
 		return l.storageErr("stat segment in", l.explainMissing(seg, err))
 	}
-	return l.checkSize(seg, end, info.Size(), seg.size.Load())
+	return l.damage.checkSize(seg, end, info.Size(), seg.size.Load())
 }
 
 // restoreActive writes the file of the active segment again if it was deleted while it was open. Appends to the deleted file
@@ -163,12 +112,6 @@ func (l *Log) MissingPrefix() (from, to int64) {
 		to = list[i+1].base
 	}
 	return from, to
-}
-
-// needsVerification reports whether a read from position pos may return batches that an earlier process wrote and that no
-// read has verified.
-func (s *segment) needsVerification(pos int64) bool {
-	return pos < s.loadedSize && s.verifiedSize.Load() < s.loadedSize
 }
 
 // verifyLoaded verifies the batches in the positions [pos, to) that an earlier process wrote. The first has the given offset.

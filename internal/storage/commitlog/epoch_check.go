@@ -73,14 +73,14 @@ func (l *Log) checkEpochAtLocked(offset int64) error {
 	seg := list[i]
 	handle, err := l.openLog(seg)
 	if err != nil {
-		return l.noteIfCorrupt(l.storageErr("open segment in", err))
+		return l.damage.noteIfCorrupt(l.storageErr("open segment in", err))
 	}
 	defer handle.release()
 
 	found, err := l.search(seg, handle.file, offset, seg.size.Load())
 	header := &found.header
 	if err != nil || !found.ok || header.PartitionLeaderEpoch < 0 {
-		return l.noteIfCorrupt(err)
+		return l.damage.noteIfCorrupt(err)
 	}
 
 	// If the partition has not reached the batch's epoch, the batch is wrong rather than the checkpoint.
@@ -88,7 +88,7 @@ func (l *Log) checkEpochAtLocked(offset int64) error {
 		if header.NextOffset() == l.next {
 			l.epochs.truncateEnd(header.BaseOffset) // recovery may have taken the epoch from this batch
 		}
-		return l.noteIfCorrupt(l.corruptErr(seg, found.pos, header.BaseOffset, badEpochReason(header)))
+		return l.damage.noteIfCorrupt(l.corruptErr(seg, found.pos, header.BaseOffset, badEpochReason(header)))
 	}
 
 	if epoch, _ := l.epochs.at(max(offset, header.BaseOffset)); epoch == header.PartitionLeaderEpoch {
@@ -96,7 +96,7 @@ func (l *Log) checkEpochAtLocked(offset int64) error {
 	}
 
 	// After a read error the epochs are still wrong, so they must stay unchecked.
-	err = l.noteIfCorrupt(l.correctEpochsLocked())
+	err = l.damage.noteIfCorrupt(l.correctEpochsLocked())
 	if err == nil {
 		l.epochs.unchecked = 0
 	}

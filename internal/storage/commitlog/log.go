@@ -44,29 +44,23 @@ type Log struct {
 	cfg  atomic.Pointer[Config]
 
 	// These fields are read without mu, so that fetches and checkpoints do not wait for an append that is writing to the disk.
-	unused             atomic.Bool              // the log is unloaded and has no segments
-	listing            atomic.Pointer[Overview] // cached directory listing of an unloaded log
-	loaded             atomic.Bool              // the fields below are valid
-	start              atomic.Int64             // log start offset
-	end                atomic.Int64             // log end offset visible to readers
-	recoveryPoint      atomic.Int64
-	journaled          atomic.Int64 // see DurableEnd; changed under mu
-	fence              atomic.Int32 // lowest leader epoch that may append
-	segments           atomic.Pointer[[]*segment]
-	truncations        atomic.Int32 // number of truncations
-	truncatedTo        atomic.Int64 // lowest truncation offset since the last compaction, or noTruncation
-	readHints          readHintCache
-	txnState           atomic.Int32                 // txnsUnknown, txnsNone or txnsSome
-	anyCorrupt         atomic.Bool                  // corruption has been found
-	unreported         atomic.Pointer[CorruptError] // see RecheckCorrupt
-	reportedUnopenable atomic.Bool                  // MarkCorrupt has reported that the log cannot be loaded
-	anyCorruptMarker   atomic.Bool                  // there may be files for RecheckCorrupt
-	anySalvaged        atomic.Bool                  // there may be files for ReleaseSalvaged
-	lossAccepted       atomic.Bool                  // see LossAccepted
-	anyCopies          atomic.Bool                  // there may be files for LostFiles
-	purgeVersion       atomic.Uint32                // twice PurgeState.Version; odd while a purge is replacing segments
-	purgedTo           atomic.Int64                 // PurgeState.End
-	tiered             atomic.Bool                  // see Tiered
+	unused        atomic.Bool              // the log is unloaded and has no segments
+	listing       atomic.Pointer[Overview] // cached directory listing of an unloaded log
+	loaded        atomic.Bool              // the fields below are valid
+	start         atomic.Int64             // log start offset
+	end           atomic.Int64             // log end offset visible to readers
+	recoveryPoint atomic.Int64
+	journaled     atomic.Int64 // see DurableEnd; changed under mu
+	fence         atomic.Int32 // lowest leader epoch that may append
+	segments      atomic.Pointer[[]*segment]
+	truncations   atomic.Int32 // number of truncations
+	truncatedTo   atomic.Int64 // lowest truncation offset since the last compaction, or noTruncation
+	readHints     readHintCache
+	txnState      atomic.Int32  // txnsUnknown, txnsNone or txnsSome
+	purgeVersion  atomic.Uint32 // twice PurgeState.Version; odd while a purge is replacing segments
+	purgedTo      atomic.Int64  // PurgeState.End
+	tiered        atomic.Bool   // see Tiered
+	damage        damageState
 
 	// tailMu lets readers see the end offset and the size of the active segment change atomically.
 	tailMu   sync.Mutex
@@ -138,6 +132,7 @@ func newLog(dir string, env *Env) *Log {
 	l := new(Log)
 	l.env = env
 	l.dir.Store(&dir)
+	l.damage.directory = &l.directory
 	return l
 }
 

@@ -14,7 +14,7 @@ import (
 const lossAcceptedName = "brolga.loss-accepted"
 
 // LossAccepted reports whether an operator has given up records of this loaded log. Another replica may still have them.
-func (l *Log) LossAccepted() bool { return l.lossAccepted.Load() }
+func (l *Log) LossAccepted() bool { return l.damage.lossAccepted.Load() }
 
 // Apply carries out the plan. If it is interrupted, plan and apply again.
 func (p *LossPlan) Apply() error {

@@ -3,7 +3,6 @@ package commitlog
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -41,7 +40,7 @@ func (l *Log) SaveTail(offset int64, admit func(bytes int) bool) error {
 	}
 
 	// Some files may exist even if a later copy fails.
-	defer l.anyCopies.Store(true)
+	defer l.damage.noteCopy()
 	for _, seg := range list {
 		if at < seg.size.Load() {
 			name := l.path(max(seg.base, offset), fmt.Sprintf(".truncated-%d%s", l.fence.Load(), lostSuffix))
@@ -54,29 +53,12 @@ func (l *Log) SaveTail(offset int64, admit func(bytes int) bool) error {
 	return l.storageErr("sync", l.syncDir())
 }
 
-// noteCopies records whether a listing of the directory has files for LostFiles.
-func (l *Log) noteCopies(entries []fs.DirEntry) {
-	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return IsLostFile(e.Name()) }) {
-		l.anyCopies.Store(true)
-	}
-}
-
 // LostFiles returns the paths of the copies of removed records. It does not load the log, and usually does no I/O.
-func (l *Log) LostFiles() (paths []string) {
+func (l *Log) LostFiles() []string {
 	if !l.loaded.Load() {
 		l.Overview() // lists the directory once
 	}
-	if !l.anyCopies.Load() {
-		return nil
-	}
-
-	entries, _ := l.readDir() // other operations report a failed disk
-	for _, e := range entries {
-		if IsLostFile(e.Name()) {
-			paths = append(paths, l.join(e.Name()))
-		}
-	}
-	return paths
+	return l.damage.lostFiles()
 }
 
 // copyLostFiles adds the lost files that the copy does not have yet.

@@ -67,13 +67,13 @@ func (l *Log) compareSealedLocked(saved *manifest, list []*segment) ([]*segment,
 				continue // its records were deleted, so the file is not needed
 			}
 			i++
-			list = slices.Insert(list, i, l.newHole(entry.base, entry.end))
+			list = slices.Insert(list, i, l.damage.newHole(entry.base, entry.end))
 		}
 
 		seg := list[i]
 		seg.entry = entry
 		seg.txnSum.Store(entry.txnSum)
-		if seg.damage.Load() != nil || l.checkSize(seg, entry.end, seg.size.Load(), entry.size) != nil {
+		if seg.damage.Load() != nil || l.damage.checkSize(seg, entry.end, seg.size.Load(), entry.size) != nil {
 			continue
 		}
 		seg.unconfirmed.Store(entry) // openLog compares the first CRC on first use
@@ -84,7 +84,7 @@ func (l *Log) compareSealedLocked(saved *manifest, list []*segment) ([]*segment,
 			if err := l.env.FS.Rename(l.path(base, logSuffix), l.path(base, ".stale"+lostSuffix)); err != nil {
 				return nil, l.storageErr("set aside a stale segment in", err)
 			}
-			l.anyCopies.Store(true)
+			l.damage.noteCopy()
 			list = slices.Delete(list, i+1, i+2)
 		}
 	}
@@ -99,7 +99,7 @@ func (l *Log) compareUnlistedLocked(saved *manifest, list []*segment) ([]*segmen
 	// In an untiered log, a first segment above the expected start means that older files were lost. compareSealedLocked has
 	// dealt with the offsets below saved.tail.
 	if first := max(start, saved.first()); l.tier == nil && list[0].base > first && first >= saved.tail {
-		out = append(out, l.newHole(first, list[0].base))
+		out = append(out, l.damage.newHole(first, list[0].base))
 		l.manifest.flushed = list[0].base
 	}
 
@@ -107,7 +107,7 @@ func (l *Log) compareUnlistedLocked(saved *manifest, list []*segment) ([]*segmen
 		// The segment after the listed ones must start at saved.tail. Above the flushed offsets, recovery checks that instead.
 		followsListed := len(out) > 0 && out[len(out)-1].entry != nil
 		if followsListed && max(start, saved.tail) < seg.base && seg.base <= l.flushedLocked() {
-			out = append(out, l.newHole(saved.tail, seg.base))
+			out = append(out, l.damage.newHole(saved.tail, seg.base))
 		}
 		out = append(out, seg)
 
@@ -158,12 +158,12 @@ func (l *Log) holeAfterLocked(seg *segment, next int64) (*segment, error) {
 	end, err := l.scanToEnd(seg, handle.file, from, seg.size.Load())
 	switch {
 	case errors.Is(err, ErrCorrupt), err == nil && end == seg.base:
-		l.markDamaged(seg, next, seg.size.Load(), "the file is incomplete")
+		l.damage.markDamaged(seg, next, seg.size.Load(), "the file is incomplete")
 		return nil, nil
 	case err != nil || end >= next || l.mayEndInGapLocked(seg, handle.file, next-end):
 		return nil, err
 	}
-	return l.newHole(end, next), nil
+	return l.damage.newHole(end, next), nil
 }
 
 // mayEndInGapLocked reports whether compaction explains a gap after the last batch of seg. Kafka's cleaner leaves such gaps, but

@@ -109,7 +109,7 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 		return err
 	}
 
-	l.recordSalvageFilesLocked(entries)
+	l.damage.noteFiles(entries)
 	l.loadedState = new(loadedState)
 	// The marker must be known before recovery, which otherwise infers the log start offset from the first segment.
 	l.findTieredMarkerLocked(entries)
@@ -159,7 +159,7 @@ func (l *Log) undoLoad() {
 		l.closeSegment(seg)
 	}
 	l.segments.Store(nil)
-	l.unreported.Store(nil)
+	l.damage.dropUnreported()
 	l.loadedState = nil
 }
 

@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,17 +29,6 @@ func AwaitsRelease(name string) bool {
 	return strings.HasSuffix(name, keptSuffix) || strings.HasSuffix(name, unflushedSuffix)
 }
 
-// recordSalvageFilesLocked looks for the files of an earlier salvage, MarkCorrupt or LossPlan.
-func (l *Log) recordSalvageFilesLocked(entries []fs.DirEntry) {
-	has := func(match func(name string) bool) bool {
-		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return match(e.Name()) })
-	}
-	l.anySalvaged.Store(has(AwaitsRelease))
-	l.anyCorruptMarker.Store(has(func(name string) bool { return strings.HasSuffix(name, corruptMarkerSuffix) }))
-	l.noteCopies(entries)
-	l.lossAccepted.Store(hasFile(entries, lossAcceptedName))
-}
-
 // keepSalvagedLocked durably saves the data that a truncation is about to remove: the first segment in list from
 // position at, and all later segments.
 func (l *Log) keepSalvagedLocked(list []*segment, at, offset int64, suffix string) error {
@@ -55,7 +43,7 @@ func (l *Log) keepSalvagedLocked(list []*segment, at, offset int64, suffix strin
 		}
 	}
 
-	l.anySalvaged.Store(true)
+	l.damage.noteSalvaged()
 
 	// Go from newest to oldest, so that a crash leaves no gap. The corrupt batch is saved last, so it is detected again
 	// after a crash.
@@ -89,7 +77,7 @@ func (l *Log) keepMissingLocked(from, to int64) error {
 	if !l.env.VerifyFiles || l.recovery.TruncatedBytes > 0 {
 		return nil
 	}
-	l.anySalvaged.Store(true)
+	l.damage.noteSalvaged()
 	path := l.path(from, fmt.Sprintf(".missing.%d%s", to, keptSuffix))
 	return l.storageErr("record the missing offsets of", vfs.WriteFileAtomic(l.env.FS, path, nil))
 }
@@ -120,7 +108,7 @@ func (l *Log) copyTail(seg *segment, at int64, path string) error {
 //
 // onlyCopy indicates that no other replica is known to have the committed records, so any removed record may have been committed.
 func (l *Log) ReleaseSalvaged(onlyCopy bool) (lost []string, err error) {
-	if !l.anySalvaged.Load() || !l.anySalvaged.Swap(false) {
+	if !l.damage.claimSalvaged() {
 		return nil, nil
 	}
 
@@ -139,36 +127,7 @@ func (l *Log) ReleaseSalvaged(onlyCopy bool) (lost []string, err error) {
 		return nil, ErrClosed
 	}
 
-	for _, e := range entries {
-		if !AwaitsRelease(e.Name()) {
-			continue
-		}
-		path := l.join(e.Name())
-		if l.isRestored(e.Name(), onlyCopy) {
-			err = l.removeIfExists(path)
-		} else {
-			l.anyCopies.Store(true)
-			lost = append(lost, l.unusedLostPath(e.Name()))
-			err = l.env.FS.Rename(path, lost[len(lost)-1])
-		}
-		if err != nil {
-			return lost, l.storageErr("release salvaged files in", err)
-		}
-	}
-
-	if len(lost) == 0 {
-		return nil, nil // a file that reappears after a crash is deleted again
-	}
-	return lost, l.storageErr("sync", l.syncDir())
-}
-
-// unusedLostPath returns the path for a file whose records are lost. An earlier loss at the same position keeps its file.
-func (l *Log) unusedLostPath(name string) string {
-	for stem := strings.TrimSuffix(name, filepath.Ext(name)); ; stem += "_" {
-		if _, err := l.env.FS.Stat(l.join(stem + lostSuffix)); err != nil {
-			return l.join(stem + lostSuffix)
-		}
-	}
+	return l.damage.release(entries, func(name string) bool { return l.isRestored(name, onlyCopy) })
 }
 
 // isRestored reports whether the log again has what it must have of a file that awaits release. Like any other records above the

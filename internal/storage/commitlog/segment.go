@@ -17,17 +17,11 @@ type segment struct {
 
 	aborts atomic.Pointer[txnEntries] // cached transaction index; see readTxnIndex
 
-	corrupt    atomic.Pointer[CorruptError]      // set by MarkCorrupt
-	reported   atomic.Bool                       // MarkCorrupt has returned true
+	segmentDamage
 	truncation atomic.Pointer[segmentTruncation] // set before the file is truncated
 
-	damage      atomic.Pointer[CorruptError]  // set, along with corrupt, by markDamaged
-	unconfirmed atomic.Pointer[sealedSegment] // set until the file has been compared with this entry of the manifest
 	// txnSum is the checksum of the transaction index: 0 if there is none, and Unknown if it must be rebuilt before use.
 	txnSum atomic.Int64
-	// loadedSize is the number of bytes that an earlier process wrote, of which reads have verified the first verifiedSize.
-	loadedSize   int64
-	verifiedSize atomic.Int64
 	// hasEmptyBatch is set before a read can return a batch without records: by whatever writes it, or by the verification of the bytes
 	// that an earlier process wrote (Env.VerifyFiles).
 	hasEmptyBatch atomic.Bool
@@ -53,12 +47,8 @@ func newSegment(base, size int64) *segment {
 func (s *segment) successor(size int64) *segment {
 	next := newSegment(s.base, size)
 	next.txnSum.Store(s.txnSum.Load())
-	next.loadedSize = min(s.loadedSize, size)
 	next.hasEmptyBatch.Store(s.hasEmptyBatch.Load())
-	if e := s.corrupt.Load(); e != nil && e.Position < size {
-		next.corrupt.Store(e)
-		next.reported.Store(s.reported.Load())
-	}
+	next.inherit(&s.segmentDamage, size)
 	return next
 }
 
@@ -74,7 +64,7 @@ func (l *Log) openLog(seg *segment) (*handle, error) {
 	}
 
 	if entry := seg.unconfirmed.Load(); entry != nil {
-		if err := l.confirmFile(seg, entry, h.file); err != nil {
+		if err := l.damage.confirmFile(seg, entry, h.file); err != nil {
 			h.release()
 			return nil, err
 		}

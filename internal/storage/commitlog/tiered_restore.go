@@ -182,7 +182,7 @@ func (l *Log) keepDivergedLocked(remote *epochCache, end, start int64) (kept int
 		l.segments.Store(new(slices.Clone(list)))
 		if seg.size.Load() > 0 && !seg.missing() {
 			kept++
-			l.anyCopies.Store(true)
+			l.damage.noteCopy()
 			suffix := fmt.Sprintf(".epoch-%d%s", l.fence.Load(), lostSuffix)
 			err = l.env.FS.Rename(l.path(seg.base, logSuffix), l.path(seg.base, suffix))
 		} else {

@@ -68,7 +68,7 @@ func (l *Log) overviewFromListing() Overview {
 		}
 	}
 
-	l.noteCopies(entries)
+	l.damage.noteCopies(entries)
 	if marker, tiered := tieredMarkerIn(entries); tiered {
 		overview.Start = marker // the records before the first segment are remote
 	}
