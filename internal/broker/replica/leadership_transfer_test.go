@@ -385,7 +385,7 @@ func TestNewEmptyFollowerLearnsTheLastEpoch(t *testing.T) {
 	}, 1, 2)
 }
 
-// Data of earlier builds has empty logs without a stored epoch. Only the ISR and the ELR vouch for those.
+// An empty log from Kafka has no stored epoch. Only the ISR and the ELR vouch for it.
 func TestEmptyFollowerWithoutAnEpoch(t *testing.T) {
 	for name, c := range map[string]struct {
 		isr, elr []int32

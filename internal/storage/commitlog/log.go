@@ -26,8 +26,8 @@ type Options struct {
 	// Salvage opens the intact prefix of a log whose flushed data is damaged or missing, instead of failing with
 	// ErrCorrupt. The removed bytes are preserved until ReleaseSalvaged is called.
 	Salvage bool
-	// Adopt indicates that Kafka or an earlier release may have changed the files. Open discards the manifest, loads the log
-	// and accepts its files as they are.
+	// Adopt indicates that the files may have been changed without the manifest, as Kafka does. Open discards the manifest, loads
+	// the log and accepts its files as they are.
 	Adopt bool
 	// SyncedAcks indicates that the machine has restarted, and that records were acknowledged only once they were durable. Recovery then
 	// keeps no copy of the batches that follow an unwritten sector.

@@ -24,7 +24,7 @@ var errBadCheckpoint = errors.New("malformed checkpoint file")
 const maxCheckpointFile = 256 << 20
 
 // readCheckpoint reads a checkpoint file of dir. It returns nil if there is none, and errBadCheckpoint if it is malformed.
-// foreign is set if the file has no checksum, so Kafka or an earlier release wrote it.
+// foreign is set if the file has no checksum, which is Kafka's format.
 func readCheckpoint(fsys vfs.FS, dir, name string) (rows offsets, foreign bool, err error) {
 	path := filepath.Join(dir, name)
 	b, err := vfs.ReadFile(fsys, path, maxCheckpointFile)
@@ -44,8 +44,8 @@ func readCheckpoint(fsys vfs.FS, dir, name string) (rows offsets, foreign bool, 
 	return rows, !hasChecksum(b), nil
 }
 
-// checksumRow returns the last row of a checkpoint file whose other rows are text. To Kafka and earlier releases it is an
-// unknown partition without records, which they drop when they rewrite the file.
+// checksumRow returns the last row of a checkpoint file whose other rows are text. To Kafka it is an unknown partition without
+// records, which it drops when it rewrites the file.
 func checksumRow(text []byte) []byte {
 	return fmt.Appendf(nil, "brolga:crc:%08x 0 0\n", crc32.ChecksumIEEE(text))
 }

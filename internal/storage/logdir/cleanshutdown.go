@@ -41,8 +41,8 @@ func removeCleanShutdown(fsys vfs.FS, dir string) (clean bool, brokerEpoch int64
 	return true, parseCleanShutdown(b), nil
 }
 
-// parseCleanShutdown returns the broker epoch in a clean shutdown file. Older versions wrote an empty file or a
-// different format, which yields UnknownBrokerEpoch.
+// parseCleanShutdown returns the broker epoch in a clean shutdown file. An empty file or any other format yields
+// UnknownBrokerEpoch.
 func parseCleanShutdown(b []byte) int64 {
 	var m cleanShutdown
 	if json.Unmarshal(b, &m) != nil || m.Version != 0 || m.BrokerEpoch == nil || *m.BrokerEpoch < 0 {

@@ -25,7 +25,7 @@ type dataDir struct {
 	machine     string                // result of Config.Machine
 	files       string                // file identity of meta.properties, used to detect copied directories; "" if unknown
 	replaced    bool                  // files were deleted or restored since the previous process; see checkReplaced
-	foreign     bool                  // Kafka or an earlier release was the last to use the directory
+	foreign     bool                  // the checkpoints have no checksum, so Kafka was the last to use the directory
 	allSynced   bool                  // SyncAll has succeeded
 	failure     atomic.Pointer[error] // set once, when the directory goes offline
 	cordoned    atomic.Bool           // accepts no new partitions

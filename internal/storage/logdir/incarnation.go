@@ -20,13 +20,13 @@ type incarnation struct {
 	BrokerEpoch int64 `json:"brokerEpoch"`
 	// Machine is the result of Config.Machine for the directory.
 	Machine string `json:"machine"`
-	// Files is the value of dataDir.files when the file was written. Earlier releases omit it.
+	// Files is the value of dataDir.files when the file was written. It is optional.
 	Files string `json:"files,omitempty"`
 	// Fsync indicates that records were synced before they were acknowledged.
 	Fsync bool `json:"fsync"`
 	// Registering is the incarnation ID with which a later process started to register, if any.
 	Registering string `json:"registering,omitempty"`
-	// CrashesMs is the result of Dirs.crashesOf when the file was written. Earlier releases omit it.
+	// CrashesMs is the result of Dirs.crashesOf when the file was written. It is optional.
 	CrashesMs []int64 `json:"crashesMs,omitempty"`
 }
 

@@ -38,7 +38,7 @@ func compareLogs(fsys vfs.FS, dir string, points offsets, contents *journal.Cont
 			return err
 		}
 		if err != nil {
-			return fmt.Errorf("%w: Apache Kafka or an earlier release has changed %s without replaying it: %w", journal.ErrDamaged, tp, err)
+			return fmt.Errorf("%w: Apache Kafka has changed %s without replaying it: %w", journal.ErrDamaged, tp, err)
 		}
 	}
 	return nil

@@ -26,7 +26,7 @@ func hasJournal(fsys vfs.FS, dir string, points offsets, clean bool) bool {
 	return (listed && !clean) || journal.Exists(fsys, dir)
 }
 
-// readJournal reads the journal of dir. foreign indicates that Kafka or an earlier release has written the checkpoints.
+// readJournal reads the journal of dir. foreign indicates that Kafka has written the checkpoints.
 func readJournal(fsys vfs.FS, dir string, points offsets, foreign bool) (*journal.Contents, error) {
 	contents, err := journal.Read(fsys, dir, func(log string) int64 {
 		// After another program, all entries are listed, so that they can be compared with the logs.

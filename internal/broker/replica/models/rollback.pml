@@ -8,7 +8,7 @@
      the ISR, a dispute times out, or its winner stops.
    - Even then, such a record remains in a log or a .lost file until it is deleted.
 
-   A log of an earlier build has no stored epoch. The last two properties are not checked for it. The first two do not hold once it has been
+   A log from Kafka has no stored epoch. The last two properties are not checked for it. The first two do not hold once it has been
    trusted blindly: as an eligible follower after a rollback, or as a leader whose follower ends exactly at its start.
 
    Each WITHOUT_ option removes one rule, and must produce a counterexample. See ../DESIGN.md. */

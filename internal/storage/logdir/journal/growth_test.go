@@ -137,7 +137,7 @@ func TestSmallFramesExtendTheFileInSteps(t *testing.T) {
 	}
 }
 
-// Read takes a file that is shorter than the checkpoint says for damaged, and so does that of brolga 0.1.0.
+// Read takes a file that is shorter than the checkpoint says for damaged.
 func TestPowerLossWhileTheJournalGrows(t *testing.T) {
 	t.Parallel()
 	mem := vfstest.NewMem()
