@@ -20,6 +20,8 @@
 //   - In a tiered log, the log start offset is never inferred from the segments. See [Log.AttachRemote].
 //   - After a failed write or fsync, the log rejects all further changes.
 //
+// Except in a release, checkInvariants verifies the state in memory whenever Log.mu is released.
+//
 // # Concurrency
 //
 // A [Log] is safe for concurrent use. Appends and structural changes are serialized by Log.mu. The segment list is

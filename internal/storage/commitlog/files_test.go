@@ -176,7 +176,10 @@ func TestCheckDetectsCorruption(t *testing.T) {
 			h.file.WriteAt([]byte{0}, l.Size())
 			h.release()
 		},
-		"end": func(l *Log) { l.next++ },
+		"end": func(l *Log) {
+			l.mu.Rules = nil // checkInvariants would panic before Check returns
+			l.next++
+		},
 	} {
 		w := newTestEnv(t)
 		w.cfg.IndexIntervalBytes = 0

@@ -3,6 +3,8 @@ package commitlog
 import (
 	"sync"
 	"sync/atomic"
+
+	"github.com/brolga-io/brolga/internal/base/invariant"
 )
 
 // Unknown represents an unknown offset, such as one missing from a checkpoint file.
@@ -82,7 +84,7 @@ type Log struct {
 	// mu guards the fields below. It is held across the write of a commit, which keeps the file in offset order, but not
 	// across the fsyncs of Sync. The lock order is layoutMu, syncing, mu, indexMu, indexes.mu. No lock is acquired while
 	// tailMu is held.
-	mu       sync.Mutex
+	mu       invariant.Mutex
 	failed   error // set once, by the first failed write
 	closed   bool
 	tierHint tierHint
@@ -133,6 +135,7 @@ func newLog(dir string, env *Env) *Log {
 	l.env = env
 	l.dir.Store(&dir)
 	l.damage.directory = &l.directory
+	l.mu.Rules = l.checkInvariants
 	return l
 }
 
