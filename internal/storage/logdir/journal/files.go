@@ -39,6 +39,7 @@ func Create(fsys vfs.FS, dir string, salt [16]byte, now func() time.Duration) (*
 	if err := j.createFiles(); err != nil {
 		return nil, errors.Join(err, j.Remove())
 	}
+	j.mu.Rules = j.checkInvariants
 	return j, nil
 }
 

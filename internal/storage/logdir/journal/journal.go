@@ -3,10 +3,10 @@ package journal
 import (
 	"fmt"
 	"maps"
-	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/invariant"
 	"github.com/brolga-io/brolga/internal/base/vfs"
 )
 
@@ -21,7 +21,7 @@ type Journal struct {
 	now     func() time.Duration
 	files   [2]vfs.File
 	lengths [2]atomic.Int64 // the durable length of each file
-	saved   checkpoint      // content of the checkpoint file
+	saved   checkpoint      // content of the checkpoint file; changed under mu
 	synced  atomic.Uint64   // sequence number after the last synced frame
 	idleAt  uint64          // value of synced at the last call to ConfirmIfIdle
 
@@ -35,9 +35,9 @@ type Journal struct {
 	removed     bool
 	failed      error
 
-	mu       sync.Mutex // acquired after writing; not held across writes
-	pending  []byte     // the next frame, which begins with space for its header
-	file     uint8      // where the next frame goes
+	mu       invariant.Mutex // acquired after writing; not held across writes
+	pending  []byte          // the next frame, which begins with space for its header
+	file     uint8           // where the next frame goes
 	position int64
 	next     uint64 // sequence number of the next frame
 	first    uint64 // sequence number of the first frame in file
@@ -230,7 +230,10 @@ func (j *Journal) save(c checkpoint) error {
 	if c == j.saved {
 		return nil
 	}
+
+	j.mu.Lock()
 	j.saved = c
+	j.mu.Unlock()
 	return writeCheckpoint(j.fs, j.dir, c)
 }
 
