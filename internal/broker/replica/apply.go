@@ -254,6 +254,7 @@ func (s *Set) dirAssignment(meta *metadata.Partition) logdir.DirAssignment {
 func (s *Set) open(topic *Topic, number int32, meta *metadata.Partition, settings *topicConfig) *Partition {
 	p := &Partition{topic: topic, number: number}
 	p.watermark.Store(unknownOffset)
+	p.mu.Rules = p.checkInvariants
 
 	dir := s.dirAssignment(meta)
 	log, err := s.opts.Logs.Create(p.id(), topic.ID, dir, &settings.log)

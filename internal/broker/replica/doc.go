@@ -19,6 +19,8 @@
 //   - A failure of the object store never causes OFFSET_OUT_OF_RANGE, skips a record or takes a disk offline.
 //   - Waiting fetches are woken by events. There is no polling. Progress toward fetch.min.bytes is only estimated.
 //
+// Except in a release, invariants.go checks a partition whenever its mutex is released, and before a leader raises the high watermark.
+//
 // # Concurrency
 //
 // Connection goroutines call into this package concurrently, alongside the single goroutine that calls [Set.Apply].

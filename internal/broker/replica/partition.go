@@ -1,9 +1,9 @@
 package replica
 
 import (
-	"sync"
 	"sync/atomic"
 
+	"github.com/brolga-io/brolga/internal/base/invariant"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
@@ -51,7 +51,7 @@ type Partition struct {
 	// mu guards the fields below. Waiting requests register under it, and the role changes and the high watermark advances
 	// under it, so no wakeup is lost. It is acquired after Set.applyMu, Set.pauseMu and Sessions.mu, and before the log's
 	// mutex, changeQueue.mu, idleParts.mu, isrManager.mu and Checkpoint.mu.
-	mu            sync.Mutex
+	mu            invariant.Mutex
 	remotes       []remoteReplica // leader only: replication state of the followers
 	seenEnd       int64           // leader only: log end offset when remotes was last compared with it
 	pending       *isrChange      // ISR change proposed to the controller but not yet in the metadata

@@ -1,6 +1,9 @@
 package replica
 
-import "github.com/brolga-io/brolga/internal/model/wire"
+import (
+	"github.com/brolga-io/brolga/internal/base/invariant"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
 
 // HighWatermark returns this replica's high watermark, the exclusive offset up to which records are known to be committed. The first
 // call loads the log, and returns unknownOffset if that fails.
@@ -110,6 +113,7 @@ func (p *Partition) raiseLocked(leader *leadership) (moved bool) {
 	if watermark <= p.watermark.Load() {
 		return false
 	}
+	invariant.Check(func() error { return p.checkCommit(leader, watermark) })
 	p.watermark.Store(watermark)
 	return true
 }
