@@ -126,9 +126,9 @@ func (l *Log) MayCompact() (bool, error) {
 		return false, nil
 	}
 
-	entries, err := l.env.FS.ReadDir(l.Dir())
+	entries, err := l.readDir()
 	if err != nil {
-		return false, l.mapClosedError(l.storageErr("list", err))
+		return false, l.mapClosedError(err)
 	}
 
 	n := 0

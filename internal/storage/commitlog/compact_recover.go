@@ -39,7 +39,7 @@ func (l *Log) finishSwaps(entries []fs.DirEntry) (changed bool, err error) {
 	}
 
 	for _, name := range cleaned {
-		if err := l.removeIfExists(l.Dir() + "/" + name); err != nil {
+		if err := l.removeIfExists(l.join(name)); err != nil {
 			return true, l.storageErr("remove unfinished compaction in", err)
 		}
 	}
@@ -98,15 +98,15 @@ func (l *Log) swapEndOffset(base int64, name string) (int64, error) {
 
 // removeReplaced removes the segments whose base is in [base, next).
 func (l *Log) removeReplaced(base, next int64) error {
-	entries, err := l.env.FS.ReadDir(l.Dir())
+	entries, err := l.readDir()
 	if err != nil {
-		return l.storageErr("list", err)
+		return err
 	}
 
 	for _, e := range entries {
 		offset, suffix, ok := parseOffsetName(e.Name())
 		if ok && isSegmentSuffix(suffix) && offset >= base && offset < next {
-			if err := l.removeIfExists(l.Dir() + "/" + e.Name()); err != nil {
+			if err := l.removeIfExists(l.join(e.Name())); err != nil {
 				return l.storageErr("remove compacted segment in", err)
 			}
 		}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"path/filepath"
 	"strconv"
 	"strings"
 
@@ -45,7 +44,7 @@ func (l *Log) loadEpochsLocked() error {
 // readEpochsLocked reads the checkpoint file's entries for offsets below end. If the file is
 // missing or malformed, it reads the headers of all batches below end.
 func (l *Log) readEpochsLocked(end int64) error {
-	entries, err := readEpochCheckpoint(l.env.FS, filepath.Join(l.Dir(), epochCheckpointName))
+	entries, err := readEpochCheckpoint(l.env.FS, l.join(epochCheckpointName))
 	switch {
 	case err == nil:
 		l.epochs.entries = entries

@@ -218,7 +218,7 @@ func (l *Log) classifyFiles(entries []fs.DirEntry, saved *manifest) (dirListing,
 	}
 
 	for _, name := range orphans {
-		if err := l.removeIfExists(l.Dir() + "/" + name); err != nil {
+		if err := l.removeIfExists(l.join(name)); err != nil {
 			return dirListing{}, l.storageErr("remove leftover files in", err)
 		}
 	}

@@ -51,9 +51,9 @@ func (l *Log) replayProducers(state *producers, from int64) error {
 // producersBefore returns the latest readable producer snapshot at or before offset, and the offset of that snapshot. It
 // ignores those before the first segment.
 func (l *Log) producersBefore(offset int64) (*producers, int64, error) {
-	entries, err := l.env.FS.ReadDir(l.Dir())
+	entries, err := l.readDir()
 	if err != nil {
-		return nil, 0, l.storageErr("list", err)
+		return nil, 0, err
 	}
 
 	// The entries are sorted by name, which is also by offset.

@@ -254,7 +254,7 @@ func (j *syncJob) run() error {
 	defer j.release()
 
 	if j.epochs != nil {
-		if err := vfs.ReplaceFile(j.l.env.FS, filepath.Join(j.l.Dir(), epochCheckpointName), j.epochs); err != nil {
+		if err := vfs.ReplaceFile(j.l.env.FS, j.l.join(epochCheckpointName), j.epochs); err != nil {
 			return err
 		}
 	}

@@ -49,7 +49,7 @@ func (l *Log) overviewFromListing() Overview {
 	recoveryPoint, start := l.Checkpoints()
 	overview := Overview{Start: Unknown, End: recoveryPoint}
 
-	entries, err := l.env.FS.ReadDir(l.Dir())
+	entries, err := l.readDir()
 	if err != nil {
 		return overview
 	}
