@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -198,23 +197,20 @@ func (d *damageState) confirmFile(seg *segment, entry *sealedSegment, r io.Reade
 
 // noteFiles looks for the files of an earlier salvage, MarkCorrupt or LossPlan in the listing from which the log is loaded.
 func (d *damageState) noteFiles(entries []fs.DirEntry) {
-	has := func(match func(name string) bool) bool {
-		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return match(e.Name()) })
+	for _, e := range entries {
+		switch name := e.Name(); {
+		case AwaitsRelease(name):
+			d.noteSalvaged()
+		case IsLostFile(name):
+			d.noteCopy()
+		case strings.HasSuffix(name, corruptMarkerSuffix):
+			d.anyCorruptMarker.Store(true)
+		}
 	}
-	d.anySalvaged.Store(has(AwaitsRelease))
-	d.anyCorruptMarker.Store(has(func(name string) bool { return strings.HasSuffix(name, corruptMarkerSuffix) }))
-	d.noteCopies(entries)
 	d.lossAccepted.Store(hasFile(entries, lossAcceptedName))
 }
 
-// noteCopies records whether a listing of the directory has files for lostFiles.
-func (d *damageState) noteCopies(entries []fs.DirEntry) {
-	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return IsLostFile(e.Name()) }) {
-		d.noteCopy()
-	}
-}
-
-// noteCopy must be called for each new file with lostSuffix.
+// noteCopy must be called for each file with lostSuffix.
 func (d *damageState) noteCopy() { d.anyCopies.Store(true) }
 
 // lostFiles returns the paths of the files with lostSuffix.
@@ -232,7 +228,7 @@ func (d *damageState) lostFiles() (paths []string) {
 	return paths
 }
 
-// noteSalvaged must be called for each new file that awaits release.
+// noteSalvaged must be called for each file that awaits release.
 func (d *damageState) noteSalvaged() { d.anySalvaged.Store(true) }
 
 // claimSalvaged reports whether any files may await release. Only one caller gets true, and is expected to call release.

@@ -55,6 +55,10 @@ func (l *Log) overviewFromListing() Overview {
 	}
 
 	for _, e := range entries {
+		if IsLostFile(e.Name()) {
+			l.damage.noteCopy()
+		}
+
 		base, suffix, ok := parseOffsetName(e.Name())
 		if !ok || suffix != logSuffix {
 			continue
@@ -68,7 +72,6 @@ func (l *Log) overviewFromListing() Overview {
 		}
 	}
 
-	l.damage.noteCopies(entries)
 	if marker, tiered := tieredMarkerIn(entries); tiered {
 		overview.Start = marker // the records before the first segment are remote
 	}
