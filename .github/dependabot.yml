@@ -54,12 +54,12 @@ updates:
       npm-tools: { update-types: [minor, patch] }
 
   - package-ecosystem: pip
-    directory: /tools/site
+    directories: [/tools/lint, /tools/site]
     schedule: { interval: monthly }
     cooldown: { default-days: 7 }
     commit-message: { prefix: tools }
     groups:
-      site: { patterns: ["*"] }
+      python-tools: { patterns: ["*"] }
 
   - package-ecosystem: maven
     directories: [/examples/junit, /examples/spring-boot]

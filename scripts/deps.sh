@@ -6,7 +6,7 @@
 #   scripts/deps.sh GROUP…     only these groups
 #
 #   console   build and lint tools for the console, in internal/service/console/ui/node_modules
-#   lint      console; golangci-lint and actionlint in bin/tools
+#   lint      console; golangci-lint, actionlint and ShellCheck in bin/tools; Ruff and mypy in tools/lint; needs micromamba
 #   site      the generator of the documentation site, in tools/site
 #   kafka     Kafka's broker, tools, clients, Streams and Connect, and Apache Avro, in test/e2e/compat/java/target
 #   python    confluent-kafka, pytest and Testcontainers in test/e2e/compat/python/venv
@@ -146,6 +146,8 @@ install_lint() {
   for tool in golangci-lint actionlint; do
     GOBIN=$root/bin/tools go -C "$root/tools/$tool" install -buildvcs=false tool
   done
+  conda_tool shellcheck shellcheck=0.11.0
+  python_packages ../../../tools/lint
   install_console
 }
 

@@ -6,12 +6,13 @@ cd "$(dirname "$0")/.."
 GOFLAGS+=' -buildvcs=false'
 
 biome=internal/service/console/ui/node_modules/.bin/biome
-for tool in bin/tools/golangci-lint bin/tools/actionlint $biome; do
+for tool in bin/tools/{golangci-lint,actionlint,shellcheck/bin/shellcheck} tools/lint/venv/bin/{ruff,mypy} $biome; do
   [ -x $tool ] || { echo "lint: $tool is not installed; run make deps DEPS=lint" >&2; exit 1; }
 done
 
 set -x
-git rev-parse --git-dir >/dev/null # test/repo/lint needs it
+git rev-parse --git-dir >/dev/null # the next two checks need it
+scripts/lint-scripts.sh
 go test -count=1 ./test/repo/lint
 go mod tidy -diff
 bin/tools/golangci-lint run
