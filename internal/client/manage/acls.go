@@ -372,7 +372,7 @@ func RoleProblem(err error) error {
 	case adminapi.IsUnsupported(err):
 		return &failure.Error{
 			Status: http.StatusNotImplemented, Code: kerr.UnsupportedVersion.Message,
-			Message: "Apache Kafka and earlier releases of brolga do not support roles.",
+			Message: "Apache Kafka does not support roles.",
 		}
 	case errors.Is(err, wire.SecurityDisabled):
 		return ErrNoAuthorizer()

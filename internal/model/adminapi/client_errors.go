@@ -54,7 +54,7 @@ func (q ClientErrorsQuery) Matches(d *ClientError) bool {
 type ClientErrors struct {
 	Node    int32         `json:"node"`
 	Denials []ClientError `json:"denials"`
-	// AllErrors repeats the field of the query. An earlier release does not set it, and ignores the filters.
+	// AllErrors repeats the field of the query. The collector of 0.1.0 reports a node as missing without it.
 	AllErrors bool `json:"allErrors,omitempty"`
 }
 
@@ -184,10 +184,8 @@ func (c *ClientErrorCollector) Collect(ctx context.Context, brokers map[int32]km
 		err = queryNode("the active controller", brokers[c.nodes[0]], true)
 	}
 
-	// An earlier release ignores the query's filters, and a routine error is counted across all nodes.
-	maps.DeleteFunc(c.byKey, func(_ ClientErrorKey, d ClientError) bool {
-		return !c.Query.Matches(&d) || (d.Routine && d.Count < FailingCount)
-	})
+	// A routine error is counted across all nodes.
+	maps.DeleteFunc(c.byKey, func(_ ClientErrorKey, d ClientError) bool { return d.Routine && d.Count < FailingCount })
 	sorted := slices.SortedFunc(maps.Values(c.byKey), func(a, b ClientError) int {
 		return cmp.Or(cmp.Compare(b.LastMs, a.LastMs), cmp.Compare(a.Principal, b.Principal), cmp.Compare(a.ResourceName, b.ResourceName))
 	})
@@ -208,9 +206,6 @@ func (c *ClientErrorCollector) add(node string, result *ClientErrors, problem er
 		return nil
 	}
 	c.nodes = append(c.nodes, result.Node)
-	if c.Query.AllErrors && !result.AllErrors {
-		c.Missing[node] = wire.Errorf(wire.InvalidRequest, "It runs an earlier release, which reports only failed authorizations.")
-	}
 
 	for _, entry := range result.Denials {
 		if old, ok := c.byKey[entry.ClientErrorKey]; ok {

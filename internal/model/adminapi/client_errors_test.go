@@ -20,7 +20,7 @@ func (n denyingNode) Request(context.Context, kmsg.Request) (kmsg.Response, erro
 
 func TestDenialsOfBrokersAreCombined(t *testing.T) {
 	t.Parallel()
-	brokers := map[int32]kmsg.Requestor{4: nil, 5: denyingNode{Node: 5}} // offline, and an earlier release
+	brokers := map[int32]kmsg.Requestor{4: nil} // offline
 	for id := range int32(3) {
 		brokers[id] = denyingNode{Node: id, AllErrors: true, Denials: []ClientError{
 			{ClientErrorKey: ClientErrorKey{ClientID: "retrying"}, Count: 1,
@@ -46,7 +46,7 @@ func TestDenialsOfBrokersAreCombined(t *testing.T) {
 	if all[1].Failing() {
 		t.Errorf("the second client is failing: %+v", all[1])
 	}
-	if len(collector.Missing) != 2 {
-		t.Errorf("got missing nodes %v, want 2", collector.Missing)
+	if len(collector.Missing) != 1 {
+		t.Errorf("got missing nodes %v, want 1", collector.Missing)
 	}
 }

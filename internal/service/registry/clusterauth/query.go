@@ -22,7 +22,7 @@ const (
 
 // errCannotEnforce is a broker's response that it has an authorizer, but does not report permissions.
 var errCannotEnforce = errors.New("the cluster's ACLs cannot be enforced. For users without a SASL login, grant this service " +
-	"DESCRIBE on the cluster. If the brokers run an earlier release, upgrade them. For Apache Kafka, set enforce.acls=false")
+	"DESCRIBE on the cluster. For Apache Kafka, set enforce.acls=false")
 
 // queryBrokers sends a query to the seed brokers in turn, so that it succeeds during a rolling restart or upgrade.
 func (k *Cluster) queryBrokers(
@@ -59,7 +59,7 @@ func queryBroker(ctx context.Context, broker *kgo.Broker, query adminapi.Permiss
 		return resp, err
 	}
 
-	// Apache Kafka and earlier releases lack the operation, but can still reveal whether they have an authorizer.
+	// Apache Kafka lacks the operation, but can still reveal whether it has an authorizer.
 	if has, err := connpool.HasAuthorizer(ctx, broker); has || err != nil {
 		return nil, cmp.Or(err, errCannotEnforce)
 	}
