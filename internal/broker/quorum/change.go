@@ -281,12 +281,10 @@ func (q *Quorum) proposeInitialConfLocked() {
 		}
 	}
 
-	// Observers learn the initial voters only from the log. Earlier releases cannot read an entry with a mode, so the quorum is
-	// marked as dynamic only if its log began in this term. An older quorum may still be rolled back to such a release.
+	// Observers learn the initial voters only from the log.
 	mode := q.mode
 	if !q.confRecorded && !q.opts.Static && q.opts.Peers != nil {
-		firstTerm, _ := q.table.term(1)
-		mode.Dynamic = firstTerm == q.hard.Term
+		mode.Dynamic = true
 		changedID = q.opts.RaftID
 	}
 

@@ -110,7 +110,7 @@ func TestWipedVotersRejoin(t *testing.T) {
 			c.mustHaveRejoined("a")
 		}
 		if mode := c.nodes[c.ids[0]].q.Mode(); mode.Explicit() {
-			t.Errorf("the mode is %+v: earlier releases cannot read the log", mode)
+			t.Errorf("the mode is %+v, which overrides controller.quorum.voters", mode)
 		}
 	})
 }
