@@ -190,7 +190,7 @@ groups:
           description: "Check the broker's log and its connection to the controllers."
           runbook: "docs/operate/runbook.md#kafkabrokerfenced"
 
-      # The gauge ignores the new replicas of a rebalance or a decommission, which the finding of an earlier release counts.
+      # The gauge ignores the new replicas of a rebalance or a decommission, which the finding counts without DESCRIBE on the cluster.
       - alert: KafkaPartitionsUnderReplicated
         expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="under_replicated"}) > 0 unless sum by (cluster, namespace, service, job) (kafka_server_replicamanager_underreplicatedpartitions) == 0 unless on (cluster, namespace, service, job) (up{job="brolga"} == 1 unless up{job="brolga"} offset 1m == 1 unless changes(up{job="brolga"}[30m]) > 6 unless on (cluster, namespace, service, job) ALERTS{alertname="KafkaPartitionsUnderReplicated",alertstate="firing"})
         for: 10m

@@ -22,7 +22,7 @@ type inventory struct {
 	Unmatched []issue `json:"Unmatched"` // the filters that match nothing
 	// Recorded is set if the source has revealed the configs of all groups, and recordGroups has stored them.
 	Recorded bool `json:"Recorded,omitempty"`
-	// Earlier releases wrote ShareGroups and Configs instead of recording groups. They remain until that has succeeded.
+	// ShareGroups and Configs describe the groups in the format of 0.1.0. They remain until Recorded is set.
 	ShareGroups []string      `json:"ShareGroups,omitempty"`
 	Configs     []groupConfig `json:"Configs,omitempty"`
 }
@@ -84,7 +84,7 @@ func (c *coordinator) recordInventory(def *metadata.Mirror, meta *sourceMetadata
 	return nil
 }
 
-// groups returns what an earlier release has stored. That has no start offsets, so its share groups begin at the oldest records.
+// groups converts ShareGroups and Configs. They have no start offsets, so the share groups begin at the oldest records.
 func (inv inventory) groups() groupStates {
 	configs := inv.Configs
 	for _, name := range inv.ShareGroups {

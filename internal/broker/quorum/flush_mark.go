@@ -19,8 +19,7 @@ const (
 // flushMark records how far the log was synced before entries were acknowledged, which distinguishes damage to them from a torn
 // write. It extends hardState.SyncedOffset, and is cheaper to update because it is overwritten in place.
 type flushMark struct {
-	// term is the hard state's term at the time. A mark of another term is ignored: an earlier release, which does not maintain
-	// the mark, may have truncated the log since.
+	// term is the hard state's term at the time. A mark of another term is ignored, because the log may have been truncated since.
 	term   uint64
 	offset int64
 }

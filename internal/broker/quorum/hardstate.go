@@ -24,8 +24,7 @@ const (
 	hardStateOverhead = len(hardStateMagic) + 2 + 4 + 4 // magic, version, length, checksum
 	maxHardStateBytes = 1 << 20
 	maxBindings       = 10_000
-	// replicatedKey is the pseudo raft ID under which Replicated is stored among the bindings. No member has this ID,
-	// and earlier releases preserve the entry without using it.
+	// replicatedKey is the pseudo raft ID under which Replicated is stored among the bindings. No member has this ID.
 	replicatedKey = 0
 )
 

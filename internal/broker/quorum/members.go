@@ -107,7 +107,7 @@ func NodeIDs(ms []Member) []int32 {
 	return ids
 }
 
-// hasJoined reports whether a member was added at run time. Earlier releases did not record Mode.Dynamic.
+// hasJoined reports whether a member was added at run time. A stored configuration with such a member may lack Mode.Dynamic.
 func (ms members) hasJoined() bool {
 	return slices.ContainsFunc(ms, func(m Member) bool { return m.RaftID >= firstJoined })
 }

@@ -189,8 +189,7 @@ func (o *Options) effective(ms members, mode Mode) members {
 		return ms
 	}
 
-	// Earlier releases allowed the voters to be changed in the configuration, so old log entries may list different
-	// nodes.
+	// An entry without a mode does not override the configuration, and may list other voters.
 	obsolete := !mode.Explicit() && !slices.Equal(NodeIDs(ms), NodeIDs(o.Voters))
 	if obsolete {
 		return o.Voters

@@ -198,7 +198,7 @@ func decodePeerState(resp *wire.RaftMessagesResponse) (state PeerState, err erro
 	}
 
 	config := reader.CompactString()
-	// Earlier releases omit the last fields.
+	// The last two fields are optional in the encoding of brolga.version 6.
 	if reader.Remaining() >= len(state.RestorePlan) {
 		state.RestorePlan = reader.UUID()
 	}

@@ -261,8 +261,8 @@ func (q *Quorum) setConfLocked(index uint64, ms members, mode Mode) {
 	q.confHistory = append(q.confHistory, confAt{index: index, members: q.members, mode: mode})
 }
 
-// Mode returns the quorum's mode according to the applied log. Dynamic is also set for dynamic quorums created by
-// earlier releases, which did not record it.
+// Mode returns the quorum's mode according to the applied log. Dynamic is also set for a dynamic quorum whose log
+// does not record it.
 func (q *Quorum) Mode() Mode {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -64,7 +64,7 @@ func (o *Original) HasSchema() bool { return o != nil && o.Schema != nil }
 func (o *Original) IsText(text []byte) bool { return crc32.ChecksumIEEE(text) == o.TextCRC }
 
 // Matches reports whether the bytes mean the same in the registry that has just decoded them. A GUID is not enough, because it covers only
-// the names of references, and exports of earlier releases and of some registries have none.
+// the names of references, and exports of 0.1.0 and of some registries have none.
 func (o *Original) Matches(decoded codec.Decoded) bool {
 	if decoded.Text == nil || !o.HasSchema() {
 		return false
@@ -72,7 +72,7 @@ func (o *Original) Matches(decoded codec.Decoded) bool {
 	if here, there := decoded.Identity().GUID, o.Schema.GUID; here != "" && there != "" && here != there {
 		return false
 	}
-	// An earlier release may have shown the branch of a union only in Exact.
+	// An export of 0.1.0 may show the branch of a union only in Exact.
 	return o.IsText(decoded.Text) || (o.Exact != "" && o.Exact == string(decoded.Editable()))
 }
 

@@ -132,7 +132,7 @@ func checkFileOnlySecurity(configs map[string]string) error {
 }
 
 // CheckStoredSecurity returns an error if a stored dynamic config sets a security key of one of the node's listeners to
-// a value that differs from the file. Earlier releases applied such configs, and this one does not, so starting could
+// a value that differs from the file. Apache Kafka applies such configs, and brolga does not, so starting could
 // disable client authentication or restore an old password. A per-broker value overrides the cluster's.
 func CheckStoredSecurity(static *Static, cluster, perBroker map[string]string) error {
 	stored := map[string]string{}
@@ -281,7 +281,7 @@ type Ignored struct {
 }
 
 // ResolveEffective returns the effective configuration of a broker, omitting stored values that are invalid or violate a
-// constraint. Earlier releases accepted such values, and applying them could lose data. An omitted value falls back to
+// constraint. Metadata may hold such values, and applying them could lose data. An omitted value falls back to
 // the next level of precedence.
 func ResolveEffective(static *Static, cluster, perBroker map[string]string) (Effective, []Ignored) {
 	whole := Effective{Static: static, Cluster: cluster, PerBroker: perBroker}

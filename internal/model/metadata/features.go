@@ -19,11 +19,11 @@ const BrolgaVersion = "brolga.version"
 
 // The levels of BrolgaVersion above 0.
 const (
-	// OwnFormatsLevel allows brolga's own metadata records and files. The levels below it were used by development builds.
+	// OwnFormatsLevel allows brolga's own metadata records and files. Levels 1 to 5 are refused.
 	OwnFormatsLevel int16 = 6
-	// KeyOrderLevel allows share.delivery.order=key, which earlier releases would ignore.
+	// KeyOrderLevel allows share.delivery.order=key, which a node of level 6 would ignore.
 	KeyOrderLevel int16 = 7
-	// DeletionProtectionLevel allows deletion.protection.enable, which earlier releases would ignore.
+	// DeletionProtectionLevel allows deletion.protection.enable, which a node of level 7 would ignore.
 	DeletionProtectionLevel int16 = 8
 	// LatestBrolgaLevel is the highest level that this release supports. New clusters start with it.
 	LatestBrolgaLevel = DeletionProtectionLevel

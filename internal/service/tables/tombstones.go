@@ -30,7 +30,7 @@ func (c *chunk) hasHoles(offset int64) bool {
 // keeps a tombstone for delete.retention.ms, so that is impossible if the table has caught up more recently.
 func (r *round) checkTombstones(ctx context.Context) error {
 	p, now := r.progress, time.Now()
-	p.CaughtUpMs = max(cmp.Or(p.CaughtUpMs, p.AppendedMs), r.caughtUpMs) // earlier builds store only AppendedMs
+	p.CaughtUpMs = max(cmp.Or(p.CaughtUpMs, p.AppendedMs), r.caughtUpMs) // a stored progress may lack CaughtUpMs
 	if p.AppendedMs == 0 {
 		p.CaughtUpMs = now.Add(firstCopyGrace).UnixMilli()
 	}

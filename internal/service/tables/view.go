@@ -14,9 +14,9 @@ import (
 
 // history is the part of the progress that says whether the latest row of each key can be trusted. No reset clears it.
 type history struct {
-	// Tracked is set only while the table is empty. Earlier builds drop it when they commit, so it proves that none has added rows.
+	// Tracked is set only while the table is empty. A writer without these fields drops it, so it proves that none has added rows.
 	Tracked bool `json:"tracked,omitempty"`
-	// JSONTombstones is set only while the table has no JSON rows. Builds that take JSON's null for a value drop it when they commit.
+	// JSONTombstones is set only while the table has no JSON rows. A writer that takes JSON's null for a value drops it.
 	JSONTombstones bool `json:"jsonTombstones,omitempty"`
 	// BeganLate is set if the topic had lost records before the table began.
 	BeganLate bool `json:"beganLate,omitempty"`

@@ -234,7 +234,7 @@ func (in *Inference) set(name []byte, fields []int, text []byte) error {
 
 	preferDecimal := in.find(fields, column.Double) < 0 && in.find(fields, column.Decimal) >= 0
 	kind, value, err := infer(text, preferDecimal)
-	// A field that began as a string keeps its times there, so that free text and the tables of earlier builds do not split.
+	// A field that began as a string keeps its times there, so that free text and stored string columns do not split.
 	if kind == column.String && in.find(fields, column.String) != 0 {
 		kind, value = inferTime(value)
 	}
