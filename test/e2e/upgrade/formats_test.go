@@ -233,7 +233,7 @@ func TestLevels(t *testing.T) {
 }
 
 // buildAtLevel6 is a development build that lacks key order and deletion protection. No release is that old.
-const buildAtLevel6 = "892ed861c59dd71a1bd243f0cedd2f9d92053a92"
+const buildAtLevel6 = "6f715cd5b1ade97ed597c262837c355ff53f51e5"
 
 // TestNewSettingsWaitForEveryNode verifies that they are rejected while a node that lacks them could return.
 func TestNewSettingsWaitForEveryNode(t *testing.T) {
