@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/service/registry"
 )
 
@@ -87,11 +88,10 @@ func (b *Broker) Serve(s *Service) error {
 		return err
 	}
 
-	if registration := b.Image().Broker(b.Config.NodeID()); registration != nil {
-		for _, endpoint := range registration.Endpoints {
-			h.Hosts = append(h.Hosts, endpoint.Host)
-		}
-	} else if !s.RunsOnControllers {
+	for _, endpoint := range b.endpoints() {
+		h.Hosts = append(h.Hosts, endpoint.Host)
+	}
+	if !b.Config.HasRole(config.RoleBroker) && !s.RunsOnControllers {
 		if len(h.Listeners) > 0 && b.Config.IsSet(s.ListenerKey) {
 			b.Log.Warn(s.ListenerKey + " has no effect on a node that is not a broker")
 		}
@@ -114,14 +114,22 @@ func (b *Broker) Close() error {
 
 // Advertised returns the host:port that this broker advertises for a listener, or "".
 func (b *Broker) Advertised(listener string) string {
-	if registration := b.Image().Broker(b.Config.NodeID()); registration != nil {
-		for _, endpoint := range registration.Endpoints {
-			if endpoint.Name == listener {
-				return net.JoinHostPort(endpoint.Host, strconv.Itoa(int(endpoint.Port)))
-			}
+	for _, endpoint := range b.endpoints() {
+		if endpoint.Name == listener {
+			return net.JoinHostPort(endpoint.Host, strconv.Itoa(int(endpoint.Port)))
 		}
 	}
 	return ""
+}
+
+// endpoints returns the listeners that this broker has registered. A node that has given up the broker role has none, although its
+// registration remains.
+func (b *Broker) endpoints() []metadata.Endpoint {
+	registration := b.Image().Broker(b.Config.NodeID())
+	if registration == nil || !b.Config.HasRole(config.RoleBroker) {
+		return nil
+	}
+	return registration.Endpoints
 }
 
 // Seed returns the address under which the dialers of a listener know this broker, even if it does not advertise that listener.
