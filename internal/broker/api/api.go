@@ -34,7 +34,8 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// Options configures an API. Fields are required unless their comment says otherwise.
+// Options configures an API. Fields are required unless their comment says otherwise. A node without broker listeners also omits the
+// broker's components, from Replicas and the coordinators to LogDirs.
 type Options struct {
 	// Accounts is charged for forwarded requests. It should be the server's, and nil means no limit.
 	Accounts *memory.Accounts

@@ -290,7 +290,7 @@ func TestClientsCannotSendInterBrokerRequests(t *testing.T) {
 	n := startForBadInput(t)
 	defer n.stop()
 	n.mustBeHealthy("before")
-	p := must(n.replicas.Find(n.publisher.Image(), probeTopic, 0))(t)
+	p := must(n.broker.replicas.Find(n.publisher.Image(), probeTopic, 0))(t)
 	end := p.HighWatermark()
 	n.everyVersion(wire.APIKeyOffsetForLeaderEpoch, func(version int16) {
 		req := &wire.OffsetForLeaderEpochRequest{ReplicaId: 1}

@@ -38,9 +38,7 @@ func (n *Node) serveBootstrap(h server.Handler) (stop func(), err error) {
 	}
 
 	s := server.New(server.Config{MaxRequestBytes: 1 << 16, Log: n.logger(logging.Server)}, h)
-	for _, l := range sockets {
-		s.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
-	}
+	n.accept(s, sockets)
 	return func() {
 		s.Shutdown(0)
 		closeAll(sockets)

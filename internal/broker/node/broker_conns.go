@@ -11,8 +11,8 @@ import (
 // brokerConns are connections to other brokers.
 type brokerConns struct{ pool *peer.Pool }
 
-// newBrokerConns returns a connection pool with the given request timeout.
-func newBrokerConns(n *Node, timeout time.Duration) *brokerConns {
+// connectBrokers returns a connection pool with the given request timeout.
+func (n *Node) connectBrokers(timeout time.Duration) *brokerConns {
 	return &brokerConns{peer.NewPool(n.descriptors.pooled, func(broker int32, purpose string) *peer.Conn {
 		o := n.peerOptions(purpose, timeout)
 		o.Dial = n.security.DialBroker(n.opts.Dial)

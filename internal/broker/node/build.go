@@ -1,36 +1,30 @@
 package node
 
 import (
-	"math/rand/v2"
+	"cmp"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/fair"
 	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/broker/api"
 	"github.com/brolga-io/brolga/internal/broker/api/telemetry"
-	"github.com/brolga-io/brolga/internal/broker/backup"
 	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
-	"github.com/brolga-io/brolga/internal/broker/cluster/membership"
-	"github.com/brolga-io/brolga/internal/broker/controller"
-	"github.com/brolga-io/brolga/internal/broker/group"
-	"github.com/brolga-io/brolga/internal/broker/peer"
-	"github.com/brolga-io/brolga/internal/broker/replica"
 	"github.com/brolga-io/brolga/internal/broker/server"
-	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/quota"
+	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
 )
 
-// build creates the node's components and wires them together, without starting them.
+// build opens the metadata log, and creates the node's parts and shared components. It fails only before it has created any of those.
 func (n *Node) build() error {
-	n.runtime = shard.NewRuntime(n.opts.Clock)
-	// The callback is a closure because the controller, which needs the probes, is created later. Only a controller starts probes.
-	n.probes = membership.NewProbes(n.opts.Dial, n.cfg.InterBrokerListener(), func(id int32, epoch int64) {
-		n.controller.BrokerProcessDead(id, epoch)
-	})
-
 	if err := n.openMetadata(); err != nil {
+		return err
+	}
+	store, storeErr := remotelog.OpenStore(n.cfg)
+	advertised, brokerErr := advertise(n.cfg.AdvertisedListeners(), n.listeners)
+	registration, controllerErr := n.controllerRegistration()
+	if err := cmp.Or(storeErr, brokerErr, controllerErr); err != nil {
 		return err
 	}
 
@@ -47,87 +41,24 @@ func (n *Node) build() error {
 		nowMs:      n.nowMs,
 		failed:     n.fail,
 	}
-
 	n.channel = n.newChannel()
-	if err := n.buildTiering(); err != nil {
-		return err
+
+	// The API needs the broker's components, and the two servers need the API.
+	if n.isBroker() {
+		n.broker = newBrokerPart(n, store, advertised)
 	}
-	n.buildBroker()
-	n.buildMirrors()
 	n.buildAPI()
-	n.buildServers()
+	if len(n.controllerListeners) > 0 {
+		n.endpoint = n.newEndpoint(registration)
+	}
+	if n.broker != nil {
+		n.broker.buildServer()
+	}
 
-	n.watchMemory()
+	n.memory = newMemoryWatch(n.cfg.NodeID(), n.opts.Clock, n.log, n.memoryLimits())
 	n.connectMetrics()
+	n.connectPublisher()
 	return nil
-}
-
-// buildBroker creates the components of the broker role. A controller-only node also creates them, but they hold no
-// state.
-func (n *Node) buildBroker() {
-	opts := replica.Options{
-		BrokerID:       n.cfg.NodeID(),
-		Logs:           replicaLogs{n.dirs},
-		Rebuilder:      n.dirs,
-		Settings:       n.topicSettings,
-		RandomInt32:    rand.Int32,
-		MaxSessions:    n.cfg.Int("max.incremental.fetch.session.cache.slots"),
-		FetchLimits:    replica.FetchLimits{MaxBytes: n.cfg.Int("fetch.max.bytes")},
-		ReplicaMetrics: &n.metrics.Replica,
-		Metrics:        &n.metrics.Topics,
-		Log:            n.logger(logging.Replica),
-		Admit:          n.space.Admit,
-		FreeBytes:      n.space.FreeBytes,
-		RemoteConfig:   func() replica.RemoteConfig { return replica.RemoteConfigOf(n.effective.Load()) },
-	}
-	if !n.cfg.IsStandalone() {
-		opts.Connect = n.connectLeader
-		opts.AlterPartition = n.channel.AlterPartition
-		opts.BrokerEpoch = n.brokerEpoch
-		opts.Alive, opts.Fenced = n.alive, n.fenced
-		opts.Replication = replicationConfig(n.cfg)
-		opts.Replication.SessionTimeout = n.durationOr("broker.session.timeout.ms", defaultSessionMs) // the same timeout as in alive
-		opts.ThrottledRates = n.throttled.both
-	}
-	if n.remote != nil {
-		n.remote.Connect(&opts)
-	}
-
-	n.replicas = replica.NewSet(opts)
-	n.dirs.SetHighWatermarks(n.watermark)
-	n.dirs.SetReplicas(n.replicas)
-	n.dirs.SetOnMoved(n.replicaMoved)
-	n.dirs.SetOnShortened(n.replicas.LogShortened)
-
-	// The group coordinator needs the persister, which buildShareGroups creates.
-	n.buildShareGroups()
-	n.buildShareLeader()
-
-	n.groups = group.New(group.Options{
-		Stored:  n.stored,
-		Runtime: n.runtime,
-		Config:  groupConfig(n.cfg),
-		Topics: func() group.Topics {
-			return group.TopicsOf(n.publisher.Image())
-		},
-		ConsumerGroup:   n.consumerGroupConfig,
-		ShareGroup:      n.shareGroupConfig,
-		ShareStates:     n.sharePersister,
-		ListOffsets:     n.listOffsets,
-		Partitions:      n.offsetsPartitions,
-		MaxMessageBytes: n.offsetsMaxMessageBytes,
-		NewUUID:         bootstrap.NewUUID,
-		Log:             n.logger(logging.Group),
-		MetadataVersion: func() int16 { return n.Image().Feature(metadata.MetadataVersion) },
-		Metrics:         &n.metrics.Group,
-		StreamsGroup:    group.StreamsConfigs(n.effective.Load, n.Image),
-		Expired:         func(e group.Expiry) { n.api.SessionExpired(e) },
-		RestoredEnd: func(partition int32) int64 {
-			return n.replicas.RestoredEnd(n.Image(), metadata.OffsetsTopic, partition)
-		},
-	})
-
-	n.buildTransactions()
 }
 
 // buildAPI creates the handler of requests, with the quotas and the memory accounts that it shares with the servers.
@@ -136,34 +67,21 @@ func (n *Node) buildAPI() {
 	n.metrics.Quotas.Set(n.quotas.Metrics)
 
 	opts := api.Options{
-		BrokerID:    n.cfg.NodeID(),
-		ClusterID:   n.clusterID,
-		Image:       n.publisher.Image,
-		Replicas:    n.replicas,
-		Controller:  n.controller,
-		MetadataLog: n.quorum,
-		Dial:        n.opts.Dial,
+		BrokerID:  n.cfg.NodeID(),
+		ClusterID: n.clusterID,
+		Image:     n.publisher.Image,
+		Dial:      n.opts.Dial,
 
-		Groups:         n.groups,
 		GroupProtocols: n.cfg.List("group.coordinator.rebalance.protocols"),
-		ProducerIDs:    n.producerIDs,
-		ShareStates:    n.shareCoordinator,
-		Shares:         n.shares,
-		Transactions:   n.transactions,
-		Verifier:       n.verifier,
-
-		Config:        func() config.Effective { return *n.effective.Load() },
-		AwaitMetadata: n.awaitMetadata,
-		LogDirs:       n.logDirs,
-		MoveReplica:   n.moveReplica,
-		Quorum:        n.metadataLog.Status,
-		QuorumMode:    n.metadataLog.Mode,
+		Config:         func() config.Effective { return *n.effective.Load() },
+		AwaitMetadata:  n.awaitMetadata,
+		Quorum:         n.metadataLog.Status,
+		QuorumMode:     n.metadataLog.Mode,
 
 		Metrics:             &n.metrics.Requests,
 		Schemas:             n.opts.Schemas,
 		Faults:              n.opts.Faults,
 		Quotas:              n.quotas,
-		BackupStatus:        n.backupStatus,
 		ControllerListeners: n.cfg.ControllerListenerNames(),
 		ControllerAddress:   n.controllerAddress,
 
@@ -183,33 +101,14 @@ func (n *Node) buildAPI() {
 	})
 
 	if !n.cfg.IsStandalone() {
-		n.forwarder = membership.NewForwarder(func() *peer.Conn {
-			return peer.NewConn(n.peerOptions("forwarding", membership.ForwardTimeout), n.channel.Address)
-		})
-		opts.Forward = n.forwarder.Forward
 		opts.ControllerVersions = n.channel.Heartbeats.Serves
 		opts.AwaitOffset = n.awaitOffset
 	}
-
-	if n.isBroker() {
-		client := controller.StorageClient{BrokerID: opts.BrokerID, BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}
-		opts.FinishRestore = func() (int, error) {
-			return client.FinishRestore(backup.WithSchedule(n.mirrors.TopicDefaults(), n.cfg))
-		}
-		opts.ReplicaStatus = n.replicaStatus
-		opts.Mirrors = n.mirrors
-		opts.TableStatus = n.tableStatus
-		opts.GroupWaits, opts.LagExport = n.groupWaits, n.lagExport
+	if c := n.controller; c != nil {
+		opts.Controller, opts.MetadataLog, opts.Balancer = c.machine, c.quorum, c.balancer
 	}
-
-	if n.balancer != nil {
-		opts.Balancer = n.balancer
-	}
-	if n.remote != nil {
-		opts.Downloads, opts.RestoreSpace, opts.ExplainCleanup = n.remote, n.restoreSpace, n.explainCleanup
-	}
-	if n.tiering != nil {
-		opts.Tiering, opts.Backups, opts.TopicRestorer = n.tiering, n.backups, n.topicRestorer
+	if n.broker != nil {
+		n.broker.connectAPI(&opts)
 	}
 
 	n.openAccounts()
@@ -219,10 +118,9 @@ func (n *Node) buildAPI() {
 	n.api = api.New(opts)
 }
 
-// buildServers creates the request servers. The controller listeners have a separate server, which starts before and
-// stops after the client-facing one and is not subject to client limits.
-func (n *Node) buildServers() {
-	cfg := server.Config{
+// serverConfig returns the settings that the servers of the broker and the controller listeners have in common.
+func (n *Node) serverConfig() server.Config {
+	return server.Config{
 		Now:             n.opts.Clock.Now,
 		MaxRequestBytes: maxRequestBytes(n.cfg, fair.HeapTarget()),
 		Accounts:        n.accounts,
@@ -230,25 +128,6 @@ func (n *Node) buildServers() {
 		Log:             n.logger(logging.Server),
 		Refused:         n.api.ConnectionRefused,
 	}
-
-	if len(n.controllerListeners) > 0 {
-		// Half of the connections are reserved for other nodes, so that clients cannot lock them out.
-		cfg.MaxOpen, cfg.Reserved = n.descriptors.controllers/2, n.descriptors.controllers/2
-		for _, l := range n.cfg.ControllerListeners() {
-			cfg.ReservedListeners = append(cfg.ReservedListeners, l.Name)
-		}
-		n.controllerServer = server.New(cfg, n.api)
-	}
-
-	// The remaining settings are made after the controller's server has taken its copy, so they apply only to the broker listeners.
-	cfg.MaxOpen, cfg.Reserved = n.descriptors.clients, n.descriptors.brokers
-	cfg.ReservedListeners = []string{n.cfg.InterBrokerListener()}
-	cfg.SendBufferBytes = bufferBytes(n.cfg, "socket.send.buffer.bytes")
-	cfg.ReceiveBufferBytes = bufferBytes(n.cfg, "socket.receive.buffer.bytes")
-	cfg.Metrics = &n.metrics.Server
-	cfg.AdmitConnection = n.quotas.AdmitConnection
-	cfg.Limits = connectionLimits(n.effective.Load())
-	n.server = server.New(cfg, n.api)
 }
 
 // awaitMetadata waits until every component has applied all metadata committed so far. This may include creating

@@ -10,15 +10,15 @@ import (
 )
 
 // explainCleanup collects the reasons for the partitions of a topic that this broker leads. It leaves out those without records.
-func (n *Node) explainCleanup(image *metadata.Image, topic *metadata.Topic) (outlook cleanup.Outlook) {
+func (b *brokerPart) explainCleanup(image *metadata.Image, topic *metadata.Topic) (outlook cleanup.Outlook) {
 	examined := 0
 	for number, meta := range topic.Partitions() {
-		if meta.Leader != n.cfg.NodeID() {
+		if meta.Leader != b.cfg.NodeID() {
 			continue
 		}
 
 		// An unused log stays unloaded. Retention loads all others at each check anyway.
-		replica, err := n.replicas.Find(image, topic.Name, number)
+		replica, err := b.replicas.Find(image, topic.Name, number)
 		remote, _ := image.RemoteLog(topic.ID, number)
 		emptyLocally := err == nil && replica.Log() != nil && replica.Log().Size() == 0
 		if emptyLocally && remote.Empty() {
@@ -36,9 +36,9 @@ func (n *Node) explainCleanup(image *metadata.Image, topic *metadata.Topic) (out
 				"See brolga restore status or brolga mirror status.")
 		}
 		tp := commitlog.TopicPartition{Topic: topic.Name, Partition: number}
-		highWatermark, _ := n.watermark(tp) // without one, there is no log to explain either
-		err = cmp.Or(n.dirs.ExplainCleanup(note, tp, highWatermark),
-			n.remote.ExplainCleanup(note, metadata.PartitionID{TopicID: topic.ID, Partition: number}))
+		highWatermark, _ := b.watermark(tp) // without one, there is no log to explain either
+		err = cmp.Or(b.dirs.ExplainCleanup(note, tp, highWatermark),
+			b.remote.ExplainCleanup(note, metadata.PartitionID{TopicID: topic.ID, Partition: number}))
 		if err != nil { // it may name files, which the caller is not authorized to see
 			note(0, "Unknown, because the leader cannot read the log at the moment. If that lasts, run brolga doctor.")
 		}

@@ -3,18 +3,13 @@ package node
 import (
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"strconv"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/logging"
-	"github.com/brolga-io/brolga/internal/broker/balancer"
-	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
-	"github.com/brolga-io/brolga/internal/broker/controller"
 	"github.com/brolga-io/brolga/internal/broker/peer"
 	"github.com/brolga-io/brolga/internal/broker/quorum"
-	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -39,17 +34,6 @@ type metadataLog interface {
 	Close() error
 }
 
-// roleRelay forwards the quorum's notifications to the controller, which is created later.
-type roleRelay struct {
-	controller *controller.Controller
-}
-
-// Lead implements quorum.Role.
-func (r *roleRelay) Lead(epoch int32) { r.controller.Lead(epoch) }
-
-// Resign implements quorum.Role.
-func (r *roleRelay) Resign() { r.controller.Resign() }
-
 // quorumOptions returns the options that controllers and observers have in common.
 func (n *Node) quorumOptions(log *slog.Logger) quorum.Options {
 	o := quorumOptions(n.cfg)
@@ -57,67 +41,6 @@ func (n *Node) quorumOptions(log *slog.Logger) quorum.Options {
 	o.ClusterID, o.NodeID, o.DirectoryID = n.clusterID, n.cfg.NodeID(), n.metadata.ID
 	o.Clock, o.Logger, o.Metrics = n.opts.Clock, log, &n.metrics.Quorum
 	return o
-}
-
-// openController opens this node's quorum replica and creates the controller.
-func (n *Node) openController(plan bootstrap.Plan) (err error) {
-	relay := &roleRelay{}
-	opts := n.quorumOptions(n.logger(logging.Quorum))
-	opts.RaftID = plan.RaftID
-	opts.Voters = plan.Voters
-	opts.Static = plan.Static
-	opts.Rejoin = plan.Rejoin
-	opts.AwaitAllVoters = n.awaitsAllVoters()
-	opts.Role, opts.Failed = relay, n.quorumFailed
-	if !n.cfg.IsStandalone() {
-		n.network = n.newNetwork()
-		opts.Transport, opts.Peers = n.network, n.network
-	}
-
-	if n.quorum, err = quorum.Open(opts); err != nil {
-		return err
-	}
-	n.metadataLog = n.quorum
-
-	bootstrapRecords, err := bootstrap.Records(n.opts.FS, n.metadata.Path)
-	if err != nil {
-		return err
-	}
-
-	n.controller = controller.New(controller.Options{
-		Runtime:              n.runtime,
-		MetadataLog:          n.quorum,
-		Quorum:               n.quorum,
-		NodeID:               n.cfg.NodeID(),
-		ClusterID:            n.clusterID,
-		Static:               n.cfg,
-		Rand:                 rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
-		NewUUID:              bootstrap.NewUUID,
-		Bootstrap:            bootstrapRecords,
-		Crashed:              n.dirs != nil && n.dirs.Crashed(), // preflight opens no data directories
-		Stored:               n.stored,
-		SharedShutdownMs:     clusterStopDelay.Milliseconds(),
-		Probe:                n.probes.Begin,
-		Active:               n.becameActive,
-		Metrics:              &n.metrics.Controller,
-		Log:                  n.logger(logging.Controller),
-		MaxReplicationFactor: n.opts.MaxReplicationFactor,
-	})
-	relay.controller = n.controller
-
-	n.balancer = balancer.New(balancer.Options{
-		Controller: n.controller, Quorum: n.quorum, Static: n.cfg, Log: n.logger(logging.Controller), Sched: n.runtime.Scheduler,
-	})
-	return nil
-}
-
-// awaitsAllVoters reports whether creating the metadata log requires all voters. If directories are formatted automatically, an
-// empty one may be an unmounted volume, and a missing voter may have the cluster's log.
-func (n *Node) awaitsAllVoters() bool {
-	if voters := n.cfg.String("controller.quorum.first.start.voters"); voters != "auto" {
-		return voters == "all"
-	}
-	return n.opts.AutoFormatted || n.opts.ClusterID != "" || n.identity.New
 }
 
 // openObserver opens this node's copy of the metadata log.
@@ -166,26 +89,6 @@ func (n *Node) controllerCandidates() []string {
 	return all
 }
 
-// newNetwork creates the transport to the other controllers.
-func (n *Node) newNetwork() *quorum.Network {
-	// The callbacks are closures because n.quorum is opened after its transport.
-	return quorum.NewNetwork(quorum.NetworkOptions{
-		Peer:         n.peerOptions("raft", n.durationOr("controller.quorum.request.timeout.ms", 2000)),
-		ClusterID:    n.clusterID,
-		NodeID:       n.cfg.NodeID(),
-		DirectoryID:  n.metadata.ID,
-		MaxLevel:     metadata.LatestBrolgaLevel,
-		Address:      n.raftAddress,
-		Name:         func(raftID uint64) string { return n.quorum.Name(raftID) },
-		Dead:         func(raftID uint64) { n.quorum.LeaderDead(raftID) },
-		Unreachable:  func(raftID uint64) { n.quorum.Unreachable(raftID) },
-		Envelope:     func(raftID uint64) quorum.Envelope { return n.quorum.Envelope(raftID) },
-		Rejected:     func() { n.quorum.RequestSurvey() },
-		Logger:       n.logger(logging.Quorum),
-		RetryBackoff: quorumOptions(n.cfg).RetryBackoff,
-	})
-}
-
 // peerOptions returns the options for connections to controllers. For connections to brokers, the caller replaces Dial.
 func (n *Node) peerOptions(purpose string, requestTimeout time.Duration) peer.Options {
 	return peer.Options{
@@ -195,22 +98,6 @@ func (n *Node) peerOptions(purpose string, requestTimeout time.Duration) peer.Op
 		RequestTimeout: requestTimeout,
 		Negotiate:      true,
 	}
-}
-
-// raftAddress returns the address of a controller in the quorum. The configuration overrides
-// the log, so that a controller that has moved can be found.
-func (n *Node) raftAddress(raftID uint64) (string, bool) {
-	for _, v := range n.cfg.Voters() {
-		if quorum.InitialRaftID(v.ID) == raftID {
-			return net.JoinHostPort(v.Host, strconv.Itoa(v.Port)), true
-		}
-	}
-	for _, m := range n.quorum.Members() {
-		if m.RaftID == raftID && len(m.Endpoints) > 0 {
-			return m.Endpoints[0].Address(), true
-		}
-	}
-	return "", false
 }
 
 // controllerAddress returns the address of the controller with that node ID. It prefers the configuration to the quorum's voters,

@@ -28,8 +28,8 @@ var errAwaitsMirror = wire.Errorf(wire.LeaderNotAvailable, "a mirror copies it o
 
 // Topic implements share.DeadLetterWriter. resources.Admin.DeadLetterWarning checks the same conditions for clients.
 func (d deadLetters) Topic(group string) (share.DeadLetterTopic, error) {
-	image := d.n.publisher.Image()
-	broker, configs := d.n.effectiveIn(image), image.Config(metadata.GroupResource, group)
+	image := d.b.publisher.Image()
+	broker, configs := d.b.effectiveIn(image), image.Config(metadata.GroupResource, group)
 	prefix, _ := broker.Lookup(deadLetterPrefixKey)
 	copies, _, _ := broker.GroupValue(config.DeadLetterCopyKey, configs)
 
@@ -40,11 +40,11 @@ func (d deadLetters) Topic(group string) (share.DeadLetterTopic, error) {
 		_, copyIsSet := configs[config.DeadLetterCopyKey]
 		topic.Name = automaticDeadLetterTopic(image, prefix, group)
 		// Nobody has checked who may read this topic.
-		topic.Copy = (topic.Copy || !copyIsSet) && d.n.security.Authorizer() == nil
+		topic.Copy = (topic.Copy || !copyIsSet) && d.b.security.Authorizer() == nil
 	}
 
 	exists := image.TopicByName(topic.Name) != nil
-	settings := d.n.topicSettings(image, topic.Name)
+	settings := d.b.topicSettings(image, topic.Name)
 	topic.MaxBytes = config.DeadLetterMaxMessageBytes
 	if exists {
 		topic.MaxBytes = int(min(settings.MaxMessageBytes, settings.SegmentBytes))

@@ -26,18 +26,18 @@ func (r *testNode) configureGroup(group, key, value string) {
 
 // writeDeadLetterOf tries once to write a letter, as the leader of a share partition does.
 func (r *testNode) writeDeadLetterOf(group string) error {
-	topic, err := deadLetters{r.Node}.Topic(group)
+	topic, err := deadLetters{r.broker}.Topic(group)
 	if err != nil {
 		return err
 	}
-	return deadLetters{r.Node}.Write(topic.Name, "jobs", 0, recordsAt(batch.None, 1, time.Now().UnixMilli()))
+	return deadLetters{r.broker}.Write(topic.Name, "jobs", 0, recordsAt(batch.None, 1, time.Now().UnixMilli()))
 }
 
 // storeDeadLetterOf writes a letter, and returns its topic.
 func (r *testNode) storeDeadLetterOf(group string) share.DeadLetterTopic {
 	r.t.Helper()
 	waittest.Eventually(r.t, func() error { return r.writeDeadLetterOf(group) })
-	return must(deadLetters{r.Node}.Topic(group))(r.t)
+	return must(deadLetters{r.broker}.Topic(group))(r.t)
 }
 
 func TestAutomaticDeadLetterTopicKeepsLetters(t *testing.T) {
@@ -45,7 +45,7 @@ func TestAutomaticDeadLetterTopicKeepsLetters(t *testing.T) {
 	n := start(t, t.TempDir(), "auto.create.topics.enable=false", "log.cleanup.policy=compact", "log.retention.hours=1",
 		"log.retention.bytes=1000", "errors.deadletterqueue.topic.name.prefix=dead-")
 	defer n.stop()
-	mustEqual(t, n.sharedRecordsConfig("g").DeadLetters, true)
+	mustEqual(t, n.broker.sharedRecordsConfig("g").DeadLetters, true)
 	want := share.DeadLetterTopic{Name: "dead-g", Automatic: true, Copy: true, MaxBytes: config.DeadLetterMaxMessageBytes}
 	mustEqual(t, n.storeDeadLetterOf("g"), want)
 
@@ -57,7 +57,7 @@ func TestAutomaticDeadLetterTopicKeepsLetters(t *testing.T) {
 	n.configureGroup("g", config.DeadLetterCopyKey, "false")
 	mustEqual(t, n.storeDeadLetterOf("g").Copy, false)
 	n.configureGroup("g", config.FailedRecordsKey, "drop")
-	mustEqual(t, n.sharedRecordsConfig("g").DeadLetters, false)
+	mustEqual(t, n.broker.sharedRecordsConfig("g").DeadLetters, false)
 }
 
 func TestNameOfAutomaticDeadLetterTopic(t *testing.T) {

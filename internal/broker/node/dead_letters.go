@@ -15,11 +15,11 @@ import (
 
 // deadLetters implements share.DeadLetterWriter (KIP-1191). It creates dead-letter topics and produces to their leaders with this broker's
 // identity, for which CLUSTER_ACTION suffices.
-type deadLetters struct{ n *Node }
+type deadLetters struct{ b *brokerPart }
 
 // Write implements share.DeadLetterWriter.
 func (d deadLetters) Write(name, source string, sourcePartition int32, batch []byte) error {
-	image := d.n.publisher.Image()
+	image := d.b.publisher.Image()
 	topic := image.TopicByName(name)
 	if topic == nil {
 		return cmp.Or(d.create(image, name, source), error(wire.LeaderNotAvailable)) // a new topic will have a leader shortly
@@ -44,8 +44,8 @@ func (d deadLetters) produce(topic *metadata.Topic, partition int32, batch []byt
 	switch leader {
 	case metadata.NoLeader:
 		return wire.LeaderNotAvailable
-	case d.n.cfg.NodeID(): // a single node may be unable to reach its advertised address, or to log in there
-		return d.n.api.Append(topic.ID, partition, batch, shareRequestTimeout)
+	case d.b.cfg.NodeID(): // a single node may be unable to reach its advertised address, or to log in there
+		return d.b.api.Append(topic.ID, partition, batch, shareRequestTimeout)
 	}
 
 	req := &wire.ProduceRequest{
@@ -56,7 +56,7 @@ func (d deadLetters) produce(topic *metadata.Topic, partition int32, batch []byt
 		}},
 	}
 	resp := new(wire.ProduceResponse)
-	if err := d.n.shareSender.send(leader, "dead letters", fmt.Sprint(topic.Name, "-", partition), req, resp); err != nil {
+	if err := d.b.shareSender.send(leader, "dead letters", fmt.Sprint(topic.Name, "-", partition), req, resp); err != nil {
 		return wire.NetworkException
 	}
 
@@ -75,12 +75,12 @@ func (d deadLetters) create(image *metadata.Image, name, source string) error {
 	}
 	topic := wire.CreateTopicsRequestCreatableTopic{Name: name, NumPartitions: -1, ReplicationFactor: int16(copies)}
 
-	configs := config.DeadLetterTopicConfigs(d.n.topicSettings(image, name).RetentionMs)
+	configs := config.DeadLetterTopicConfigs(d.b.topicSettings(image, name).RetentionMs)
 	for _, key := range slices.Sorted(maps.Keys(configs)) {
 		topic.Configs = append(topic.Configs, wire.CreateTopicsRequestCreatableTopicConfig{Name: key, Value: new(configs[key])})
 	}
 
-	resp, err := d.n.channel.CreateTopics(&wire.CreateTopicsRequest{
+	resp, err := d.b.channel.CreateTopics(&wire.CreateTopicsRequest{
 		TimeoutMs: int32(shareRequestTimeout.Milliseconds()), Topics: []wire.CreateTopicsRequestCreatableTopic{topic},
 	})
 	if err != nil {
@@ -99,21 +99,21 @@ func (d deadLetters) create(image *metadata.Image, name, source string) error {
 }
 
 // remindLeaders implements share.Options.Remind. It gives up at the first failure, because reminders are repeated in another order.
-func (n *Node) remindLeaders(all []share.Unfinished) {
+func (b *brokerPart) remindLeaders(all []share.Unfinished) {
 	for _, u := range all {
-		topic := n.publisher.Image().TopicByID(u.Topic)
+		topic := b.publisher.Image().TopicByID(u.Topic)
 		if topic == nil || topic.Partition(u.Partition) == nil {
 			continue
 		}
 
 		switch leader := topic.Partition(u.Partition).Leader; leader {
 		case metadata.NoLeader:
-		case n.cfg.NodeID():
-			n.shares.Resume(u)
+		case b.cfg.NodeID():
+			b.shares.Resume(u)
 		default:
 			arguments, _ := json.Marshal(u) // it has only a string and numbers
 			req := &wire.AdminRequest{Operation: share.ResumeOperation, Arguments: arguments}
-			if n.shareSender.send(leader, "reminders", "", req, new(wire.DocumentResponse)) != nil {
+			if b.shareSender.send(leader, "reminders", "", req, new(wire.DocumentResponse)) != nil {
 				return
 			}
 		}

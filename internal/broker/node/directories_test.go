@@ -46,7 +46,7 @@ func TestDirectoriesAreAssigned(t *testing.T) {
 	n = start(t, dirs)
 	defer n.stop()
 	n.publisher.Await(waittest.Timeout, func(image *metadata.Image) bool { return image.TopicByName("t") != nil && assigned(image) })
-	if n.assigner.Request() != nil {
+	if n.broker.assigner.Request() != nil {
 		t.Error("a restart tells what is known")
 	}
 }

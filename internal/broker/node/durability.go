@@ -107,7 +107,7 @@ func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 		}
 	}
 
-	state := n.durability
+	state := &n.durability
 	state.effective.Store(fsync)
 
 	state.mu.Lock()
@@ -124,10 +124,12 @@ func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 	state.mu.Unlock()
 
 	// The flusher is set before syncEarlierRecords starts, so that each record is synced by one or the other.
-	if fsync {
-		n.replicas.SetFlusher(n.dirs)
-	} else {
-		n.replicas.SetFlusher(nil)
+	switch {
+	case n.broker == nil:
+	case fsync:
+		n.broker.replicas.SetFlusher(n.dirs)
+	default:
+		n.broker.replicas.SetFlusher(nil)
 	}
 	if fsync && !firstImage {
 		state.syncing.Go(func() { n.syncEarlierRecords(switches) })
@@ -139,7 +141,7 @@ func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 func (n *Node) syncEarlierRecords(switches int) {
 	n.dirs.SyncLoaded()
 
-	state := n.durability
+	state := &n.durability
 	state.mu.Lock()
 	defer state.mu.Unlock()
 	if state.switches != switches {
@@ -157,7 +159,7 @@ func (n *Node) syncEarlierRecords(switches int) {
 // saveRegistration saves this process's broker epoch in the data directories before the
 // controller lets it lead.
 func (n *Node) saveRegistration(epoch int64) error {
-	d := n.durability
+	d := &n.durability
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.epoch = epoch

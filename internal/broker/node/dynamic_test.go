@@ -22,7 +22,7 @@ func TestDynamicConfigsReachTheLogs(t *testing.T) {
 	must(admin.CreateTopic(ctx, 1, 1, nil, "t"))(t)
 	effective := func() *commitlog.Config {
 		t.Helper()
-		p, err := n.replicas.Find(n.publisher.Image(), "t", 0)
+		p, err := n.broker.replicas.Find(n.publisher.Image(), "t", 0)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -88,7 +88,7 @@ func TestInvalidStoredConfigsAreIgnored(t *testing.T) {
 	}
 	image, delta := editor.Publish(image.EndOffset(), image.Epoch())
 	n.publisher.publish(image, delta)
-	p, err := n.replicas.Find(image, "t", 0)
+	p, err := n.broker.replicas.Find(image, "t", 0)
 	if err != nil {
 		t.Fatal(err)
 	}

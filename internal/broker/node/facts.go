@@ -28,27 +28,27 @@ const (
 )
 
 // addFacts adds what only this broker has measured or experienced to its status.
-func (n *Node) addFacts(status *adminapi.ReplicaStatus) {
-	self := n.cfg.NodeID()
+func (b *brokerPart) addFacts(status *adminapi.ReplicaStatus) {
+	self := b.cfg.NodeID()
 	add := func(name health.Name, broker int32, format string, args ...any) {
 		status.Facts = append(status.Facts, health.BrokerFact{Name: name, Broker: broker, Detail: fmt.Sprintf(format, args...)})
 	}
 
-	if reason := n.api.OffsetsTopicRefusal(time.Now().UnixMilli()); reason != "" {
+	if reason := b.api.OffsetsTopicRefusal(time.Now().UnixMilli()); reason != "" {
 		add(health.OffsetsTopicMissing, self, "Clients are waiting for the topic, and offsets.topic.replication.factor is %d. %s",
-			n.cfg.Int("offsets.topic.replication.factor"), reason)
+			b.cfg.Int("offsets.topic.replication.factor"), reason)
 	}
-	if crashes := n.dirs.RecentCrashes(); crashes >= repeatedCrashes {
+	if crashes := b.dirs.RecentCrashes(); crashes >= repeatedCrashes {
 		add(health.BrokerCrashing, self, "Broker %d has started %d times without a clean shutdown in the last %s.",
 			self, crashes, wording.FormatDuration(logdir.CrashWindow))
 	}
-	if hosts := n.unresolvable.Load(); hosts != nil && len(*hosts) > 0 {
+	if hosts := b.unresolvable.Load(); hosts != nil && len(*hosts) > 0 {
 		add(health.AddressUnresolvable, self, "Broker %d advertises %s, which it cannot resolve.", self, strings.Join(*hosts, ", "))
 	}
 
-	image := n.Image()
+	image := b.Image()
 	status.Facts = append(status.Facts, storedKeyFacts(image, self)...)
-	for _, key := range n.ignoredConfigs(image) {
+	for _, key := range b.ignoredConfigs(image) {
 		add(health.IgnoredSetting, self, "Broker %d ignores the dynamic config %q.", self, key)
 	}
 
@@ -58,7 +58,7 @@ func (n *Node) addFacts(status *adminapi.ReplicaStatus) {
 		}
 	}
 
-	followers := n.replicas.Followers()
+	followers := b.replicas.Followers()
 	status.FollowerDelaysMs = map[int32]int64{}
 	for _, id := range slices.Sorted(maps.Keys(followers)) {
 		stats := followers[id]
@@ -84,7 +84,7 @@ func (n *Node) addFacts(status *adminapi.ReplicaStatus) {
 		}
 	}
 
-	usage, _ := n.quotas.Usage() // at most quota.MaxReported of each kind
+	usage, _ := b.quotas.Usage() // at most quota.MaxReported of each kind
 	for _, used := range usage {
 		if used.MostlyThrottled {
 			add(health.ClientThrottled, self, "The quota %s=%.10g has throttled %s for most of the last %s.",
@@ -124,20 +124,20 @@ func describeClients(used quota.Usage) string {
 	return fmt.Sprintf("user %q with client ID %q", used.User, used.ClientID)
 }
 
-// resolveAdvertised keeps n.unresolvable current until ctx ends. It runs in the background, because a lookup can take many seconds.
-func (n *Node) resolveAdvertised(ctx context.Context) {
-	if n.opts.lookupHost == nil {
+// resolveAdvertised keeps b.unresolvable current until ctx ends. It runs in the background, because a lookup can take many seconds.
+func (b *brokerPart) resolveAdvertised(ctx context.Context) {
+	if b.opts.lookupHost == nil {
 		return // the network is simulated
 	}
 
 	for {
 		var hosts []string
-		for _, endpoint := range n.registrar.Request.Listeners {
-			if _, err := n.opts.lookupHost(ctx, endpoint.Host); err != nil && !slices.Contains(hosts, endpoint.Host) {
+		for _, endpoint := range b.registrar.Request.Listeners {
+			if _, err := b.opts.lookupHost(ctx, endpoint.Host); err != nil && !slices.Contains(hosts, endpoint.Host) {
 				hosts = append(hosts, endpoint.Host)
 			}
 		}
-		n.unresolvable.Store(&hosts)
+		b.unresolvable.Store(&hosts)
 
 		if sched.Sleep(ctx, lookupInterval) != nil {
 			return

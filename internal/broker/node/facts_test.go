@@ -55,7 +55,7 @@ func TestStoredConfigThatIsNotAppliedIsAFinding(t *testing.T) {
 		ResourceType: metadata.BrokerResource, ResourceName: "1",
 		Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: key, Value: new("/a")}},
 	}}
-	mustEqual(t, must(n.controller.IncrementalAlterConfigs(controller.Caller{Broker: 1}, req))(t).Responses[0].ErrorCode, wire.None)
+	mustEqual(t, must(n.controller.machine.IncrementalAlterConfigs(controller.Caller{Broker: 1}, req))(t).Responses[0].ErrorCode, wire.None)
 	waittest.Until(t, "the key is reported", func() bool { return n.Health().Find(health.IgnoredSetting) != nil })
 	mustBeOneLine(t, n.Health().Find(health.IgnoredSetting).Cause, key)
 

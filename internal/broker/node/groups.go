@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/broker/group"
 	"github.com/brolga-io/brolga/internal/broker/replica"
 	"github.com/brolga-io/brolga/internal/broker/shard"
@@ -12,6 +14,33 @@ import (
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
+
+// buildGroups creates the group coordinator.
+func (b *brokerPart) buildGroups() {
+	b.groups = group.New(group.Options{
+		Stored:  b.stored,
+		Runtime: b.runtime,
+		Config:  groupConfig(b.cfg),
+		Topics: func() group.Topics {
+			return group.TopicsOf(b.publisher.Image())
+		},
+		ConsumerGroup:   b.consumerGroupConfig,
+		ShareGroup:      b.shareGroupConfig,
+		ShareStates:     b.sharePersister,
+		ListOffsets:     b.listOffsets,
+		Partitions:      b.offsetsPartitions,
+		MaxMessageBytes: b.offsetsMaxMessageBytes,
+		NewUUID:         bootstrap.NewUUID,
+		Log:             b.logger(logging.Group),
+		MetadataVersion: func() int16 { return b.Image().Feature(metadata.MetadataVersion) },
+		Metrics:         &b.metrics.Group,
+		StreamsGroup:    group.StreamsConfigs(b.effective.Load, b.Image),
+		Expired:         func(e group.Expiry) { b.api.SessionExpired(e) },
+		RestoredEnd: func(partition int32) int64 {
+			return b.replicas.RestoredEnd(b.Image(), metadata.OffsetsTopic, partition)
+		},
+	})
+}
 
 // groupConfig returns the configuration of the group coordinator.
 func groupConfig(cfg *config.Static) group.Config {
@@ -50,29 +79,29 @@ func allowsMigration(cfg *config.Static, direction string) bool {
 }
 
 // consumerGroupConfig returns the settings of a group with the consumer protocol.
-func (n *Node) consumerGroupConfig(id string) group.ConsumerGroupConfig {
-	return n.modernGroupConfig("consumer", id)
+func (b *brokerPart) consumerGroupConfig(id string) group.ConsumerGroupConfig {
+	return b.modernGroupConfig("consumer", id)
 }
 
 // shareGroupConfig returns the settings of a share group.
-func (n *Node) shareGroupConfig(id string) group.ConsumerGroupConfig {
-	return n.modernGroupConfig("share", id)
+func (b *brokerPart) shareGroupConfig(id string) group.ConsumerGroupConfig {
+	return b.modernGroupConfig("share", id)
 }
 
 // modernGroupConfig returns the settings of a consumer or share group. It caches the defaults, because it is called for
 // every heartbeat and few groups have overrides.
-func (n *Node) modernGroupConfig(kind, id string) group.ConsumerGroupConfig {
-	configs, effective := n.publisher.Image().Config(metadata.GroupResource, id), n.effective.Load()
+func (b *brokerPart) modernGroupConfig(kind, id string) group.ConsumerGroupConfig {
+	configs, effective := b.publisher.Image().Config(metadata.GroupResource, id), b.effective.Load()
 	if len(configs) > 0 {
 		return resolveGroupConfig(effective, kind, configs)
 	}
 
-	defaults := n.groupDefaults.Load()
+	defaults := b.groupDefaults.Load()
 	if defaults == nil || defaults.of != effective {
 		defaults = &groupDefaults{
 			of: effective, consumer: resolveGroupConfig(effective, "consumer", nil), share: resolveGroupConfig(effective, "share", nil),
 		}
-		n.groupDefaults.Store(defaults)
+		b.groupDefaults.Store(defaults)
 	}
 	if kind == "share" {
 		return defaults.share
@@ -110,11 +139,11 @@ func offsetsCodec(cfg *config.Static) batch.Codec {
 }
 
 // offsetsPartitions returns the number of partitions that __consumer_offsets has or will have.
-func (n *Node) offsetsPartitions() int32 {
-	if t := n.publisher.Image().TopicByName(metadata.OffsetsTopic); t != nil {
+func (b *brokerPart) offsetsPartitions() int32 {
+	if t := b.publisher.Image().TopicByName(metadata.OffsetsTopic); t != nil {
 		return int32(t.PartitionCount())
 	}
-	return int32(n.cfg.Int("offsets.topic.num.partitions"))
+	return int32(b.cfg.Int("offsets.topic.num.partitions"))
 }
 
 // coordinator is notified about the partitions of its topic that this broker leads.
@@ -124,51 +153,51 @@ type coordinator interface {
 }
 
 // coordinatorOf returns the coordinator that stores its state in topic, or nil.
-func (n *Node) coordinatorOf(topic string) coordinator {
+func (b *brokerPart) coordinatorOf(topic string) coordinator {
 	switch topic {
 	case metadata.OffsetsTopic:
-		return n.groups
+		return b.groups
 	case metadata.TransactionTopic:
-		return n.transactions
+		return b.transactions
 	case metadata.ShareStateTopic:
-		return n.shareCoordinator
+		return b.shareCoordinator
 	}
 	return nil
 }
 
 // notifyCoordinators notifies the coordinators of leadership changes in their topics and of deleted topics. It is a publisher
 // step that runs after the replicas are updated.
-func (n *Node) notifyCoordinators(image *metadata.Image, delta *metadata.Delta) {
+func (b *brokerPart) notifyCoordinators(image *metadata.Image, delta *metadata.Delta) {
 	for _, t := range delta.DeletedTopics {
-		if c := n.coordinatorOf(t.Name); c != nil {
+		if c := b.coordinatorOf(t.Name); c != nil {
 			for p := range t.Partitions() {
 				c.Resigned(p)
 			}
 		}
-		n.groups.TopicDeleted(t.Name, t.ID)
+		b.groups.TopicDeleted(t.Name, t.ID)
 	}
 
-	n.groups.TopicsChanged(delta)
+	b.groups.TopicsChanged(delta)
 
 	for _, t := range delta.CreatedTopics {
-		if c := n.coordinatorOf(t.Name); c != nil {
+		if c := b.coordinatorOf(t.Name); c != nil {
 			for p := range t.Partitions() {
-				n.notifyCoordinator(c, image, t, p)
+				b.notifyCoordinator(c, image, t, p)
 			}
 		}
 	}
 	for _, changed := range delta.ChangedTopics {
-		if c := n.coordinatorOf(changed.New.Name); c != nil {
+		if c := b.coordinatorOf(changed.New.Name); c != nil {
 			for _, p := range changed.Partitions {
-				n.notifyCoordinator(c, image, changed.New, p)
+				b.notifyCoordinator(c, image, changed.New, p)
 			}
 		}
 	}
 }
 
 // notifyCoordinator reports to a coordinator whether this broker leads a partition of its topic and, if so, gives it the log.
-func (n *Node) notifyCoordinator(coord coordinator, image *metadata.Image, topic *metadata.Topic, number int32) {
-	partition, err := n.replicas.FindByID(image, topic.ID, number)
+func (b *brokerPart) notifyCoordinator(coord coordinator, image *metadata.Image, topic *metadata.Topic, number int32) {
+	partition, err := b.replicas.FindByID(image, topic.ID, number)
 	if err != nil {
 		coord.Resigned(number)
 		return
@@ -179,12 +208,12 @@ func (n *Node) notifyCoordinator(coord coordinator, image *metadata.Image, topic
 		return
 	}
 
-	opts := shardLogOptions(n.cfg, topic.Name)
-	kept := &n.cachedBufferBytes
+	opts := shardLogOptions(b.cfg, topic.Name)
+	kept := &b.cachedBufferBytes
 	if topic.Name == metadata.ShareStateTopic {
-		kept = &n.cachedShareBufferBytes
+		kept = &b.cachedShareBufferBytes
 	}
-	opts.NowMs = n.nowMs
+	opts.NowMs = b.nowMs
 	opts.KeptBytes = func() int { return int(kept.Load()) }
 	coord.Elected(number, epoch, partition.ShardLog(opts))
 }
@@ -223,14 +252,11 @@ const (
 	shareBufferKey = "share.coordinator.cached.buffer.max.bytes"
 )
 
-// resignOffline stops coordinating for partitions that went offline, because another broker may acknowledge commits for
+// resign stops coordinating for partitions that went offline, because another broker may acknowledge commits for
 // them before this one learns of the leader change.
-func (n *Node) resignOffline(partitions []commitlog.TopicPartition) {
-	if n.groups == nil {
-		return // still starting
-	}
+func (b *brokerPart) resign(partitions []commitlog.TopicPartition) {
 	for _, tp := range partitions {
-		if c := n.coordinatorOf(tp.Topic); c != nil {
+		if c := b.coordinatorOf(tp.Topic); c != nil {
 			c.Resigned(tp.Partition)
 		}
 	}

@@ -45,13 +45,18 @@ func (n *Node) Health() health.Report {
 		brokers.List = append(brokers.List, health.Broker{ID: b.ID, Fenced: b.Fenced, Responds: b.ID == n.cfg.NodeID()})
 	}
 
+	var stores []health.ObjectStore
+	if n.broker != nil {
+		stores = n.broker.storeHealth(image, now)
+	}
+
 	observed := health.Observations{
 		Now:          now,
 		Brokers:      health.Current(brokers, now),
 		Quorum:       health.Current(n.quorumHealth(now), now),
 		Partitions:   health.Current(n.partitionHealth(image), now),
 		LogDirs:      health.Current(n.logDirHealth(), now),
-		ObjectStores: health.Current(n.storeHealth(image, now), now),
+		ObjectStores: health.Current(stores, now),
 	}
 
 	status := n.replicaStatus()
@@ -113,27 +118,30 @@ func (n *Node) partitionHealth(image *metadata.Image) health.Partitions {
 	return all
 }
 
-// replicaStatus returns the problems that only this node knows about. Besides those of its replicas, they concern its memory,
-// certificates, share groups, tables, mirrors and notifications.
+// replicaStatus returns the problems that only this node knows about: those of its memory, its certificates and its broker.
 func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
 	status.Memory = n.memory.check()
 	status.Certificates = n.security.Certificates()
-	if !n.isBroker() {
-		return status
+	if n.broker != nil {
+		n.broker.addProblems(&status)
 	}
+	return status
+}
 
+// addProblems adds the problems of the broker's replicas, share groups, tables, mirrors and notifications to its status.
+func (b *brokerPart) addProblems(status *adminapi.ReplicaStatus) {
 	counts := map[health.Name]int{}
 	add := func(name health.Name, p *replica.Partition, detail string) {
 		counts[name]++
 		if counts[name] <= adminapi.MaxReplicaProblems {
 			status.Problems = append(status.Problems, health.ReplicaProblem{
-				Name: name, Broker: n.cfg.NodeID(), Partition: fmt.Sprintf("%s-%d", p.Topic(), p.Number()), Detail: detail,
+				Name: name, Broker: b.cfg.NodeID(), Partition: fmt.Sprintf("%s-%d", p.Topic(), p.Number()), Detail: detail,
 			})
 		}
 	}
 
-	uncleanable := n.dirs.Cleaner().Uncleanable
-	n.replicas.All(func(p *replica.Partition) {
+	uncleanable := b.dirs.Cleaner().Uncleanable
+	b.replicas.All(func(p *replica.Partition) {
 		found := p.Problems()
 		if found.Corrupt != nil {
 			add(health.ReplicaCorrupt, p, found.Corrupt.Error())
@@ -154,24 +162,23 @@ func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
 		}
 	})
 
-	if loss := n.Image().SchemaLoss(metadata.SchemasTopic); loss != "" {
+	if loss := b.Image().SchemaLoss(metadata.SchemasTopic); loss != "" {
 		status.Problems = append(status.Problems, health.ReplicaProblem{
-			Name: health.SchemasLost, Broker: n.cfg.NodeID(), Partition: metadata.SchemasTopic + "-0",
+			Name: health.SchemasLost, Broker: b.cfg.NodeID(), Partition: metadata.SchemasTopic + "-0",
 			Detail: "topic " + metadata.SchemasTopic + " " + loss,
 		})
 	}
 
-	if notifiers := n.notifiers.Load(); notifiers != nil {
+	if notifiers := b.notifiers.Load(); notifiers != nil {
 		status.Notifiers = (*notifiers)()
 	}
 
-	n.addFacts(&status)
-	status.Queues = n.queueProblems()
-	status.Tables = n.tableProblems()
-	mirrors := n.mirrors.LastStatus()
+	b.addFacts(status)
+	status.Queues = b.queueProblems()
+	status.Tables = b.tableProblems()
+	mirrors := b.mirrors.LastStatus()
 	status.Mirrors = mirrors.Observe(time.Now())
-	slices.SortStableFunc(status.Problems, func(a, b health.ReplicaProblem) int { return strings.Compare(a.Partition, b.Partition) })
-	return status
+	slices.SortStableFunc(status.Problems, func(x, y health.ReplicaProblem) int { return strings.Compare(x.Partition, y.Partition) })
 }
 
 func (n *Node) logDirHealth() []health.LogDir {

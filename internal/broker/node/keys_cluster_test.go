@@ -132,7 +132,7 @@ func passesAutoJoin(t *testing.T, key string) {
 	for _, want := range []bool{false, true} {
 		n := must(startIsolated(limit(t), t, someClusterID, func(string) {}, "process.roles=controller", "listeners=C://127.0.0.1:0",
 			"controller.quorum.bootstrap.servers=127.0.0.1:2", fmt.Sprint(key, "=", want)))(t)
-		mustEqual(t, n.voter.AutoJoin, want)
+		mustEqual(t, n.endpoint.voter.AutoJoin, want)
 	}
 }
 

@@ -54,13 +54,13 @@ var groupKeys = []keyCheck{
 	{"group.consumer.migration.policy", passes("upgrade", "groups.opts.Config.ConsumerDowngrade", "false")},
 	{"group.consumer.regex.refresh.interval.ms", passes("20000", "groups.opts.Config.ConsumerRegexRefreshMs", "20000")},
 	{"group.consumer.session.timeout.ms", withNode("50000", func(t *testing.T, n *testNode) {
-		mustEqual(t, n.consumerGroupConfig("g").SessionTimeoutMs, 50000)
+		mustEqual(t, n.broker.consumerGroupConfig("g").SessionTimeoutMs, 50000)
 	})},
 	{"group.consumer.heartbeat.interval.ms", withNode("6000", func(t *testing.T, n *testNode) {
-		mustEqual(t, n.consumerGroupConfig("g").HeartbeatIntervalMs, 6000)
+		mustEqual(t, n.broker.consumerGroupConfig("g").HeartbeatIntervalMs, 6000)
 	})},
 	{"group.consumer.assignment.interval.ms", withNode("2000", func(t *testing.T, n *testNode) {
-		mustEqual(t, n.consumerGroupConfig("g").AssignmentIntervalMs, 2000)
+		mustEqual(t, n.broker.consumerGroupConfig("g").AssignmentIntervalMs, 2000)
 	})},
 	{"group.consumer.min.session.timeout.ms", rejects("46000", "group.consumer.session.timeout.ms must be greater than or equal")},
 	{"group.consumer.min.session.timeout.ms", boundsGroupConfig(40000)},
@@ -105,13 +105,13 @@ var groupKeys = []keyCheck{
 	{"group.share.max.size", passes("7", "groups.opts.Config.ShareMaxSize", "7")},
 	{"group.share.initialize.retry.interval.ms", passes("7", "groups.opts.Config.ShareInitializeRetryMs", "7")},
 	{"group.share.session.timeout.ms", withNode("50000", func(t *testing.T, n *testNode) {
-		mustEqual(t, n.shareGroupConfig("g").SessionTimeoutMs, 50000)
+		mustEqual(t, n.broker.shareGroupConfig("g").SessionTimeoutMs, 50000)
 	})},
 	{"group.share.heartbeat.interval.ms", withNode("6000", func(t *testing.T, n *testNode) {
-		mustEqual(t, n.shareGroupConfig("g").HeartbeatIntervalMs, 6000)
+		mustEqual(t, n.broker.shareGroupConfig("g").HeartbeatIntervalMs, 6000)
 	})},
 	{"group.share.assignment.interval.ms", withNode("2000", func(t *testing.T, n *testNode) {
-		mustEqual(t, n.shareGroupConfig("g").AssignmentIntervalMs, 2000)
+		mustEqual(t, n.broker.shareGroupConfig("g").AssignmentIntervalMs, 2000)
 	})},
 	{"group.share.min.session.timeout.ms", rejects("46000", "group.share.session.timeout.ms must be greater than or equal")},
 	{"group.share.min.session.timeout.ms", boundsGroupConfig(40000)},
@@ -134,22 +134,22 @@ var groupKeys = []keyCheck{
 
 	// Record delivery in share groups.
 	{"group.share.record.lock.duration.ms", withNode("31000", func(t *testing.T, n *testNode) {
-		mustEqual(t, n.sharedRecordsConfig("g").LockMs, 31000)
+		mustEqual(t, n.broker.sharedRecordsConfig("g").LockMs, 31000)
 	})},
 	{"group.share.retry.backoff.ms", withNode("700", func(t *testing.T, n *testNode) {
-		mustEqual(t, n.sharedRecordsConfig("g").BackoffMs, 700)
+		mustEqual(t, n.broker.sharedRecordsConfig("g").BackoffMs, 700)
 	})},
 	{"group.share.failed.records", withNode("drop", func(t *testing.T, n *testNode) {
-		mustEqual(t, n.sharedRecordsConfig("g").DeadLetters, false)
+		mustEqual(t, n.broker.sharedRecordsConfig("g").DeadLetters, false)
 	})},
 	{"group.share.retry.backoff.max.ms", withNode("7000", func(t *testing.T, n *testNode) {
-		mustEqual(t, n.sharedRecordsConfig("g").MaxBackoffMs, 7000)
+		mustEqual(t, n.broker.sharedRecordsConfig("g").MaxBackoffMs, 7000)
 	})},
 	{"group.share.delivery.count.limit", withNode("6", func(t *testing.T, n *testNode) {
-		mustEqual(t, n.sharedRecordsConfig("g").Deliveries, 6)
+		mustEqual(t, n.broker.sharedRecordsConfig("g").Deliveries, 6)
 	})},
 	{"group.share.partition.max.record.locks", withNode("2100", func(t *testing.T, n *testNode) {
-		mustEqual(t, n.sharedRecordsConfig("g").Locks, 2100)
+		mustEqual(t, n.broker.sharedRecordsConfig("g").Locks, 2100)
 	})},
 	{"group.share.min.record.lock.duration.ms",
 		rejects("30000", "group.share.record.lock.duration.ms must be greater than or equal", "group.share.record.lock.duration.ms=20000")},

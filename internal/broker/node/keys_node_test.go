@@ -103,7 +103,7 @@ func advertises(address string) func(*testing.T, *testNode) {
 
 func hasNoBroker(t *testing.T, n *testNode) {
 	mustEqual(t, n.controller != nil, true)
-	mustEqual(t, n.registrar == nil, true)
+	mustEqual(t, n.broker == nil, true)
 }
 
 // reachesBrokersAt checks the address at which other brokers would connect to this one.

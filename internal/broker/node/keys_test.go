@@ -191,14 +191,19 @@ func withStaticAndDynamic(value string, observe func(*testing.T, *testNode), mor
 }
 
 // passes checks that a component of a running node was given the value: the field at path, starting
-// from Node, prints as want. The effect of that field is tested in the component's package.
+// from Node or one of its parts, prints as want. The effect of that field is tested in the component's package.
 func passes(value, path, want string, more ...string) check {
 	return withStaticAndDynamic(value, fieldIs(path, want), more...)
 }
 
 func fieldIs(path, want string) func(*testing.T, *testNode) {
 	return func(t *testing.T, n *testNode) {
-		if got := field(t, n.Node, path); got != want {
+		var root any = n.broker
+		first, _, _ := strings.Cut(path, ".")
+		if _, inBroker := reflect.TypeFor[brokerPart]().FieldByName(first); !inBroker || n.broker == nil {
+			root = n.controller // both parts embed the Node
+		}
+		if got := field(t, root, path); got != want {
 			t.Errorf("%s = %s, want %s", path, got, want)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 )
 
 // logDirs returns the data directories, with the replicas for which wanted returns true.
-func (n *Node) logDirs(wanted func(topic string, partition int32) bool) []api.LogDir {
-	dirs := n.dirs.Dirs()
+func (b *brokerPart) logDirs(wanted func(topic string, partition int32) bool) []api.LogDir {
+	dirs := b.dirs.Dirs()
 	described := make([]api.LogDir, len(dirs))
 	indexOf := make(map[string]int, len(dirs))
 	for i, d := range dirs {
@@ -19,26 +19,26 @@ func (n *Node) logDirs(wanted func(topic string, partition int32) bool) []api.Lo
 			Path: logdir.AbsolutePath(d.Path), Offline: d.Offline, Cordoned: d.Cordoned,
 			TotalBytes: -1, UsableBytes: -1, // unknown
 		}
-		if u, err := n.opts.Space(d.Path); err == nil && !d.Offline {
+		if u, err := b.opts.Space(d.Path); err == nil && !d.Offline {
 			described[i].TotalBytes, described[i].UsableBytes = u.Total, u.Usable
 		}
 	}
 
-	for _, tp := range n.dirs.All() {
+	for _, tp := range b.dirs.All() {
 		if !wanted(tp.Topic, tp.Partition) {
 			continue
 		}
-		place, ok := n.dirs.Describe(tp)
+		place, ok := b.dirs.Describe(tp)
 		if !ok || place.Err != nil {
 			continue
 		}
-		log, err := n.dirs.Get(tp)
+		log, err := b.dirs.Get(tp)
 		if err != nil {
 			continue // its directory is offline, or it was just deleted
 		}
 
 		entry := api.LogDirReplica{Topic: tp.Topic, Partition: tp.Partition, Bytes: log.Size()}
-		if watermark, ok := n.replicas.HighWatermarkOf(tp); ok {
+		if watermark, ok := b.replicas.HighWatermarkOf(tp); ok {
 			entry.OffsetLag = max(0, watermark-log.EndOffset())
 		}
 		d := &described[indexOf[place.Dir]]
@@ -46,8 +46,8 @@ func (n *Node) logDirs(wanted func(topic string, partition int32) bool) []api.Lo
 	}
 
 	// A replica that is being moved is also listed in its destination, where its lag is relative to the original log.
-	for _, f := range n.dirs.Futures() {
-		log, err := n.dirs.Get(f.TopicPartition)
+	for _, f := range b.dirs.Futures() {
+		log, err := b.dirs.Get(f.TopicPartition)
 		if err != nil || !wanted(f.Topic, f.Partition) {
 			continue
 		}
@@ -61,9 +61,9 @@ func (n *Node) logDirs(wanted func(topic string, partition int32) bool) []api.Lo
 }
 
 // measureDisks implements balancer.Measure. free is the usable space of the directories that are not cordoned, or -1 if none is known.
-func (n *Node) measureDisks(wanted func(string, int32) bool, each func(topic string, partition int32, bytes int64)) (free int64) {
+func (b *brokerPart) measureDisks(wanted func(string, int32) bool, each func(topic string, partition int32, bytes int64)) (free int64) {
 	free = -1
-	for _, d := range n.logDirs(wanted) {
+	for _, d := range b.logDirs(wanted) {
 		if d.UsableBytes >= 0 && !d.Cordoned {
 			free = max(free, 0) + d.UsableBytes
 		}

@@ -300,7 +300,7 @@ func TestFlushMessages(t *testing.T) {
 	n.set("t", "flush.messages", "1")
 	n.produceRaw("t", recordsAt(batch.None, 10, now))
 	waittest.Until(t, "records are flushed", func() bool {
-		p := must(n.replicas.Find(n.publisher.Image(), "t", 0))(t)
+		p := must(n.broker.replicas.Find(n.publisher.Image(), "t", 0))(t)
 		return p.Log().RecoveryPoint() == p.Log().EndOffset()
 	})
 }
@@ -403,7 +403,7 @@ func TestCompactionKeepsLatestValuePerKey(t *testing.T) {
 			}
 		}
 		c.Close()
-		p := must(n.replicas.Find(n.publisher.Image(), topic, 0))(t)
+		p := must(n.broker.replicas.Find(n.publisher.Image(), topic, 0))(t)
 		waittest.Until(t, "it is compacted", func() bool { return p.Log().Size() < 2_500_000 })
 	}
 }

@@ -26,16 +26,20 @@ func (n *Node) openMetadata() error {
 	return n.openObserver()
 }
 
-func isMember(all []quorum.Member, raftID uint64) bool {
-	return slices.ContainsFunc(all, func(m quorum.Member) bool { return m.RaftID == raftID })
+// closeMetadata closes whatever openMetadata has opened, and then the endpoint.
+func (n *Node) closeMetadata() (err error) {
+	if n.controller != nil {
+		return n.controller.close()
+	}
+	if n.metadataLog != nil {
+		err = n.metadataLog.Close()
+	}
+	n.endpoint.close()
+	return err
 }
 
-// restartIfRemoved is called for every image on a quorum member. If this controller has been removed, it restarts as an
-// observer. Its log is deleted, but its votes are kept, because it may be added again.
-func (n *Node) restartIfRemoved(*metadata.Image) {
-	if !isMember(n.quorum.Members(), n.quorum.RaftID()) && !n.quorum.Rejoining() {
-		n.restartAsObserver()
-	}
+func isMember(all []quorum.Member, raftID uint64) bool {
+	return slices.ContainsFunc(all, func(m quorum.Member) bool { return m.RaftID == raftID })
 }
 
 // restartAsObserver restarts this controller after it was removed from the quorum.
@@ -45,14 +49,6 @@ func (n *Node) restartAsObserver() {
 	}
 	n.log.Info("Controller removed from the quorum")
 	n.fail(fmt.Errorf("%w as an observer of the quorum", ErrRestart))
-}
-
-// discardIfRemoved deletes the closed log of a controller that was removed.
-func (n *Node) discardIfRemoved() error {
-	if !n.removed.Load() {
-		return nil
-	}
-	return n.quorum.Discard()
 }
 
 // openJoined opens the quorum for a controller that is not an initial voter. The controller runs as an observer until

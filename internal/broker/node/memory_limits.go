@@ -51,7 +51,6 @@ type memoryWatch struct {
 	clock  sched.Clock
 	log    *slog.Logger
 	limits []*watchedLimit
-	stop   context.CancelFunc
 
 	mu sync.Mutex // guards the state of the limits
 }
@@ -70,14 +69,6 @@ func newMemoryWatch(node int32, clock sched.Clock, log *slog.Logger, limits []me
 		w.limits = append(w.limits, &watchedLimit{memoryLimit: l})
 	}
 	return w
-}
-
-// watchMemory starts to report the memory limits, whose components must exist by now.
-func (n *Node) watchMemory() {
-	n.memory = newMemoryWatch(n.cfg.NodeID(), n.opts.Clock, n.log, n.memoryLimits())
-	ctx, stop := context.WithCancel(context.Background())
-	n.memory.stop = stop
-	go n.memory.run(ctx)
 }
 
 // run checks the limits until ctx is done, so that they are logged even if nobody asks for the node's health.

@@ -121,7 +121,7 @@ func (n *Node) Unready() string {
 	switch {
 	case n.Unhealthy() != "":
 		return n.Unhealthy()
-	case !n.isBroker():
+	case n.broker == nil:
 		if id, _ := n.metadataLog.Leader(); id < 0 {
 			return "the quorum has no active controller"
 		}
@@ -130,7 +130,7 @@ func (n *Node) Unready() string {
 		return "the broker is not registered"
 	case broker.Fenced:
 		return "the broker is fenced"
-	case !n.serving.Load():
+	case !n.broker.serving.Load():
 		return "the listeners are not open"
 	case n.opts.Seeding != nil && n.opts.Seeding():
 		return "the initial resources have not been created yet"

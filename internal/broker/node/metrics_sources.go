@@ -15,9 +15,6 @@ func (n *Node) connectMetrics() {
 	n.metrics.Controller.Counts.Set(n.controllerCounts)
 	n.metrics.Quorum.Counts.Set(n.quorumCounts)
 	n.metrics.Replica.Counts.Set(n.replicaCounts)
-	n.metrics.Group.Counts.Set(n.groups.Counts)
-	n.metrics.Share.Counts.Set(n.shares.Counts)
-	n.metrics.Share.Records.Set(n.shares.RecordCounts)
 	n.metrics.Log.Counts.Set(n.dirs.Counts)
 	n.metrics.Log.Space.Set(n.space.Spaces)
 	n.metrics.Log.Each.Set(n.dirs.EachLog)
@@ -32,8 +29,17 @@ func (n *Node) connectMetrics() {
 	n.metrics.Health.Set(func() []metrics.Finding { return n.Health().Metrics() })
 	n.metrics.Memory.Set(n.memory.metrics)
 	n.metrics.Replica.Led.Set(n.ledPartitions)
-	n.metrics.Server.CertificateExpiry.Set(func() map[string]int64 { return n.security.CertificateExpiry() })
-	n.metrics.Server.Connections.Set(func() map[string]int { return n.server.ConnectionsByListener() })
+	n.metrics.Server.CertificateExpiry.Set(n.security.CertificateExpiry)
+
+	if b := n.broker; b != nil {
+		n.metrics.Group.Counts.Set(b.groups.Counts)
+		n.metrics.Share.Counts.Set(b.shares.Counts)
+		n.metrics.Share.Records.Set(b.shares.RecordCounts)
+		n.metrics.Server.Connections.Set(b.server.ConnectionsByListener)
+	} else { // these gauges are exported as 0
+		n.metrics.Group.Counts.Set(func() (none metrics.GroupCounts) { return none })
+		n.metrics.Share.Counts.Set(func() (none metrics.ShareCounts) { return none })
+	}
 }
 
 func (n *Node) controllerCounts() metrics.ControllerCounts {
@@ -81,7 +87,7 @@ func (n *Node) quorumCounts() metrics.QuorumCounts {
 
 	for _, v := range status.Voters {
 		if v.NodeID == n.cfg.NodeID() {
-			counts.IsVoter = n.quorum != nil
+			counts.IsVoter = n.controller != nil
 		} else if _, known := n.controllerAddress(v.NodeID); !known {
 			counts.UnknownVoters++
 		}
@@ -107,12 +113,12 @@ func (n *Node) ignoresStaticVoters(s quorum.Status) bool {
 // replicaCounts counts the partitions of this broker in the metadata.
 func (n *Node) replicaCounts() metrics.ReplicaCounts {
 	image, self := n.publisher.Image(), n.cfg.NodeID()
-	counts := metrics.ReplicaCounts{
-		FetchSessions:   n.replicas.Sessions().Len(),
-		WaitingFetches:  n.replicas.WaitingFetches(),
-		WaitingProduces: n.server.WaitingResponses(),
-		LateTransaction: n.dirs.LateTransactions(),
-		Corrupt:         n.replicas.CorruptReplicas(),
+	counts := metrics.ReplicaCounts{LateTransaction: n.dirs.LateTransactions()}
+	if b := n.broker; b != nil {
+		counts.FetchSessions = b.replicas.Sessions().Len()
+		counts.WaitingFetches = b.replicas.WaitingFetches()
+		counts.WaitingProduces = b.server.WaitingResponses()
+		counts.Corrupt = b.replicas.CorruptReplicas()
 	}
 
 	for t := range image.Topics() {

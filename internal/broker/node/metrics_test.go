@@ -117,6 +117,21 @@ func TestDeletedTopicHasNoMetrics(t *testing.T) {
 	}
 }
 
+// TestControllerExportsBrokerGaugesAsZero verifies that dashboards find the same series on a node without a broker.
+func TestControllerExportsBrokerGaugesAsZero(t *testing.T) {
+	t.Parallel()
+	onlyController := []string{"process.roles=controller", "listeners=C://127.0.0.1:0", "metrics.listener=http://127.0.0.1:0"}
+	n := start(t, t.TempDir(), slices.Concat(singleVoter, onlyController)...)
+	defer n.stop()
+
+	_, body := n.get("/metrics")
+	for _, name := range []string{"groupmetadatamanager_numgroups", "sharesessionscount", "replicamanager_partitioncount"} {
+		if !strings.Contains(body, name+" 0\n") {
+			t.Errorf("%s is not exported as 0", name)
+		}
+	}
+}
+
 func TestHealth(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "metrics.listener=http://127.0.0.1:0")

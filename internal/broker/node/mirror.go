@@ -40,36 +40,31 @@ func (p mirrorPeers) send(broker int32, peerReq mirror.PeerRequest) (result mirr
 	return result, err
 }
 
-// buildMirrors creates the manager of mirrors on a broker.
-func (n *Node) buildMirrors() {
-	if !n.isBroker() {
-		return
-	}
-
-	n.mirrorPeers = mirrorPeers{reports: newBrokerConns(n, 2*time.Second), slow: newBrokerConns(n, time.Minute)}
+// buildMirrors creates the manager of mirrors.
+func (b *brokerPart) buildMirrors() {
+	b.mirrorPeers = mirrorPeers{reports: b.connectBrokers(2 * time.Second), slow: b.connectBrokers(time.Minute)}
 	files := mirror.Files{
-		Dir:    n.cfg.String("mirror.config.dir"),
+		Dir:    b.cfg.String("mirror.config.dir"),
 		System: config.Sources{Env: os.LookupEnv, File: textfile.Read},
-		Dial:   n.opts.Dial,
+		Dial:   b.opts.Dial,
 	}
-	client := controller.StorageClient{BrokerID: n.cfg.NodeID(), BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}
 
-	n.mirrors = mirror.New(mirror.Options{
-		BrokerID:   n.cfg.NodeID(),
-		ClusterID:  n.clusterID,
-		Config:     mirror.ConfigOf(n.cfg),
+	b.mirrors = mirror.New(mirror.Options{
+		BrokerID:   b.cfg.NodeID(),
+		ClusterID:  b.clusterID,
+		Config:     mirror.ConfigOf(b.cfg),
 		Source:     files.Load,
-		Controller: controller.MirrorClient{StorageClient: client},
-		Replicas:   n.replicas,
-		Groups:     n.groups,
-		Send:       n.mirrorPeers.send,
-		Sched:      n.runtime.Scheduler,
-		Metrics:    &n.metrics.Mirror,
-		Log:        n.logger(logging.Replica),
+		Controller: controller.MirrorClient{StorageClient: b.storageClient()},
+		Replicas:   b.replicas,
+		Groups:     b.groups,
+		Send:       b.mirrorPeers.send,
+		Sched:      b.runtime.Scheduler,
+		Metrics:    &b.metrics.Mirror,
+		Log:        b.logger(logging.Replica),
 		TopicDefaults: func(image *metadata.Image) map[string]string {
-			return config.MirroredDefaults(n.effectiveIn(image).Lookup)
+			return config.MirroredDefaults(b.effectiveIn(image).Lookup)
 		},
-		CreateDeadLetterTopic: func(name string) error { return deadLetters{n}.create(n.publisher.Image(), name, "") },
+		CreateDeadLetterTopic: func(name string) error { return deadLetters{b}.create(b.publisher.Image(), name, "") },
 		CreateCoordinatorTopic: func(name string) error { // as a side effect of the first lookup
 			req := &wire.FindCoordinatorRequest{CoordinatorKeys: []string{"mirror"}}
 			if name == metadata.ShareStateTopic {
@@ -78,7 +73,7 @@ func (n *Node) buildMirrors() {
 			}
 
 			resp := new(wire.FindCoordinatorResponse)
-			err := n.shareSender.send(n.cfg.NodeID(), "mirror", "", req, resp)
+			err := b.shareSender.send(b.cfg.NodeID(), "mirror", "", req, resp)
 			if err == nil && len(resp.Coordinators) == 1 && resp.Coordinators[0].ErrorCode != wire.None {
 				return resp.Coordinators[0].ErrorCode
 			}
@@ -88,10 +83,8 @@ func (n *Node) buildMirrors() {
 }
 
 // interruptMirrors makes mirrors end their work, and the commands that wait for them return.
-func (n *Node) interruptMirrors() {
-	if n.mirrors != nil {
-		n.mirrors.Stop()
-		n.mirrorPeers.reports.close()
-		n.mirrorPeers.slow.close()
-	}
+func (b *brokerPart) interruptMirrors() {
+	b.mirrors.Stop()
+	b.mirrorPeers.reports.close()
+	b.mirrorPeers.slow.close()
 }

@@ -14,9 +14,9 @@ func TestMirrorReservesNamesAndProducerIDs(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "errors.deadletterqueue.auto.create.topics.enable=true")
 	defer n.stop()
-	must(n.producerIDs.Next())(t) // the broker now has a block
+	must(n.broker.producerIDs.Next())(t) // the broker now has a block
 	client := controller.MirrorClient{StorageClient: controller.StorageClient{
-		BrokerID: n.cfg.NodeID(), BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage,
+		BrokerID: n.cfg.NodeID(), BrokerEpoch: n.broker.brokerEpoch, Send: n.channel.ChangeStorage,
 	}}
 	filters := metadata.MirrorSettings{Topics: []string{".*"}, PermittedTopics: []string{"orders", "dlq.orders"}}
 	must(client.Create(controller.MirrorDefinition{Name: "old", SourceClusterID: "source", Settings: filters}))(t)
@@ -33,7 +33,7 @@ func TestMirrorReservesNamesAndProducerIDs(t *testing.T) {
 	// A group that names no topic need not wait, because the broker can choose a name that the source does not use.
 	waittest.Eventually(t, func() error { return n.writeDeadLetterOf("orders") })
 	mustEqual(t, n.publisher.Image().TopicByName("dlq.orders"), nil)
-	if id := must(n.producerIDs.Next())(t); id < 1<<40 {
+	if id := must(n.broker.producerIDs.Next())(t); id < 1<<40 {
 		t.Errorf("producer ID %d may collide with one of the source", id)
 	}
 }

@@ -20,9 +20,9 @@ func moveLimits(cfg *config.Static) (threads int, window time.Duration) {
 }
 
 // moveReplica starts moving a replica to another data directory. It returns AlterReplicaLogDirs error codes.
-func (n *Node) moveReplica(topic string, partition int32, dir string) error {
+func (b *brokerPart) moveReplica(topic string, partition int32, dir string) error {
 	tp := commitlog.TopicPartition{Topic: topic, Partition: partition}
-	err := n.dirs.MoveTo(tp, dir)
+	err := b.dirs.MoveTo(tp, dir)
 	switch {
 	case err == nil:
 		return nil
@@ -36,16 +36,13 @@ func (n *Node) moveReplica(topic string, partition int32, dir string) error {
 		return wire.InvalidTopicException
 	}
 
-	n.log.Warn("Failed to move a replica to another data directory", "topic", topic, "partition", partition, "dir", dir, "err", err)
+	b.log.Warn("Failed to move a replica to another data directory", "topic", topic, "partition", partition, "dir", dir, "err", err)
 	return wire.KafkaStorageError
 }
 
-// replicaMoved reports a replica's new directory to the controller (KIP-858).
-func (n *Node) replicaMoved(tp commitlog.TopicPartition) {
-	if n.assigner == nil {
-		return // not a broker, or still starting; the first image checks all assignments
-	}
-	if t := n.publisher.Image().TopicByName(tp.Topic); t != nil {
-		n.assigner.Check(t, tp.Partition)
+// replicaMoved reports a replica's new directory to the controller (KIP-858). The first image checks all assignments.
+func (b *brokerPart) replicaMoved(tp commitlog.TopicPartition) {
+	if t := b.publisher.Image().TopicByName(tp.Topic); t != nil {
+		b.assigner.Check(t, tp.Partition)
 	}
 }

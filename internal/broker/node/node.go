@@ -21,23 +21,13 @@ import (
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/broker/api"
 	"github.com/brolga-io/brolga/internal/broker/api/fault"
-	"github.com/brolga-io/brolga/internal/broker/backup"
-	"github.com/brolga-io/brolga/internal/broker/backup/topicrestore"
-	"github.com/brolga-io/brolga/internal/broker/balancer"
 	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/broker/cluster/membership"
-	"github.com/brolga-io/brolga/internal/broker/controller"
-	"github.com/brolga-io/brolga/internal/broker/group"
 	"github.com/brolga-io/brolga/internal/broker/memory"
-	"github.com/brolga-io/brolga/internal/broker/mirror"
 	"github.com/brolga-io/brolga/internal/broker/quorum"
-	"github.com/brolga-io/brolga/internal/broker/replica"
 	"github.com/brolga-io/brolga/internal/broker/server"
 	"github.com/brolga-io/brolga/internal/broker/server/security"
 	"github.com/brolga-io/brolga/internal/broker/shard"
-	"github.com/brolga-io/brolga/internal/broker/share"
-	"github.com/brolga-io/brolga/internal/broker/tiering"
-	"github.com/brolga-io/brolga/internal/broker/txn"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/metadata"
@@ -49,112 +39,66 @@ import (
 	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
 )
 
-// Node is a running broker, controller or combined node.
+// Node is a running broker, controller or combined node. Its own fields are those that both roles use.
 type Node struct {
-	cfg       *config.Static
-	opts      Options
-	log       *slog.Logger
-	clusterID string
-	identity  bootstrap.Identity
-	plan      bootstrap.Plan
-	failed    chan error // capacity 1; holds the first fatal error
-	effective atomic.Pointer[config.Effective]
-	// groupDefaults is derived from effective.
-	groupDefaults atomic.Pointer[groupDefaults]
-	// brokerConfigs caches the most recently resolved dynamic configs.
-	brokerConfigs atomic.Pointer[brokerConfigs]
-	// observeClients is set by ObserveClientsWith.
-	observeClients atomic.Pointer[func(*health.Observations)]
-	// notifiers is set by ReportNotifiersWith.
-	notifiers atomic.Pointer[func() []health.Notifier]
-	// exportsLagSinceMs is set by ExportLagWith.
-	exportsLagSinceMs atomic.Int64
+	cfg         *config.Static
+	opts        Options
+	log         *slog.Logger
+	metrics     *metrics.Registry
+	failed      chan error        // capacity 1; holds the first fatal error
+	stored      *fair.StateBudget // nil without a limit
+	descriptors descriptors
+	runtime     *shard.Runtime
+	space       *diskspace.Guard
+	hanging     *assignment.HangingDisk // nil on a standalone or controller-only node
 
-	listeners, controllerListeners []boundListener
+	// The steps of open set these fields, and release closes them.
 	security                       *security.Listeners
+	identity                       bootstrap.Identity
+	plan                           bootstrap.Plan
+	clusterID                      string
 	audit                          *logging.AuditFile // nil without audit.log.file
+	dirs                           *logdir.Dirs
+	metadata                       bootstrap.MetadataDir
+	listeners, controllerListeners []boundListener
+	metadataLog                    metadataLog
+	source                         *quorum.NetworkSource // set only on an observer
 
-	stored *fair.StateBudget // nil without a limit
-	memory *memoryWatch
+	// Each part is either complete or nil, and these fields do not change after build.
+	broker     *brokerPart         // nil without the broker role
+	controller *controllerPart     // nil unless the node is a member of the quorum
+	endpoint   *controllerEndpoint // nil without controller listeners
 
-	space    *diskspace.Guard
-	dirs     *logdir.Dirs
-	metadata bootstrap.MetadataDir
-	runtime  *shard.Runtime
+	// build also creates these components.
+	publisher    *publisher
+	snapshots    *snapshots
+	channel      *membership.Channel
+	quotas       *quota.Manager
+	accounts     *memory.Accounts
+	stopBackstop chan struct{}
+	memory       *memoryWatch
+	api          *api.API
 
-	// These fields are nil without the controller role. network is also nil on a standalone node.
-	network    *quorum.Network
-	quorum     *quorum.Quorum
-	controller *controller.Controller
-	probes     *membership.Probes
-	balancer   *balancer.Balancer
-	// controllerRegistrar is nil without controller listeners.
-	controllerRegistrar *membership.ControllerRegistrar
-	voter               *membership.Voter // nil if the quorum cannot change
-
-	source      *quorum.NetworkSource // set only on an observer
-	metadataLog metadataLog
-	publisher   *publisher
-	snapshots   *snapshots
+	// run sets these fields.
+	tasks       sync.WaitGroup // logLeaderless and resolveAdvertised
+	stopTasks   context.CancelFunc
 	unsubscribe func()
+	metricsHTTP *web.Server // nil unless metrics.listener is open
 
-	leaderless     sync.WaitGroup // runs logLeaderless
-	stopLeaderless context.CancelFunc
-
-	lookups      sync.WaitGroup // runs resolveAdvertised
-	stopLookups  context.CancelFunc
-	unresolvable atomic.Pointer[[]string] // the advertised host names whose last lookup failed
-
-	channel   *membership.Channel
-	forwarder *membership.Forwarder // nil without other nodes
-	registrar *membership.Registrar
-	// heartbeatWanted triggers an immediate heartbeat. Its capacity is 1.
-	heartbeatWanted chan struct{}
-	logEnds         *membership.LogEndReporter
-	diskUsage       *balancer.Reporter
-	assigner        *assignment.Assigner
-	hanging         *assignment.HangingDisk // nil on a standalone or controller-only node
-	durability      *durability
-	replicas        *replica.Set
-	remote, tiering *tiering.Manager // the same on a broker, except that tiering is nil without storage.url
-	backups         *backup.Manager  // nil without storage.url
-	backupConns     *brokerConns
-	mirrors         *mirror.Manager // nil on a controller-only node
-	mirrorPeers     mirrorPeers
-	topicRestorer   *topicrestore.Restorer
-	tables          tableIndex
-	// throttled is written by reconfigure, before any replica sees an image.
-	throttled throttledRates
-	// cachedBufferBytes and cachedShareBufferBytes hold the current cached.buffer.max.bytes of the group and share coordinators.
-	cachedBufferBytes, cachedShareBufferBytes atomic.Int64
-	groups                                    *group.Coordinator
-
-	transactions     *txn.Coordinator
-	verifier         *txn.Verifier
-	orphans          *txn.Orphans
-	producerIDs      *txn.ProducerIDs
-	shareCoordinator *share.Coordinator
-	shareSender      *shareSender
-	sharePersister   *share.Persister
-	shares           *share.Leader
-	txnSender        *txnSender
-
-	quotas           *quota.Manager
-	api              *api.API
-	server           *server.Server
-	controllerServer *server.Server // nil without controller listeners
+	// The remaining fields change while the node runs.
+	effective       atomic.Pointer[config.Effective]
+	brokerConfigs   atomic.Pointer[brokerConfigs] // the most recently resolved dynamic configs
+	durability      durability
+	heartbeatWanted chan struct{} // capacity 1; triggers an immediate heartbeat
+	storageLoggedNs atomic.Int64  // time of the last warning from logStorageRetry, in Unix nanoseconds
 	// removed and joined are set when this controller has been removed from or added to the quorum. In both cases the
 	// node is about to restart.
 	removed, joined atomic.Bool
-	descriptors     descriptors
-	accounts        *memory.Accounts
-	stopBackstop    chan struct{}
-	storageLoggedNs atomic.Int64 // time of the last warning from logStorageRetry, in Unix nanoseconds
-	// listening is set once the ports of the broker listeners are open, and serving once they accept connections.
-	listening   atomic.Bool
-	serving     atomic.Bool
-	metrics     *metrics.Registry
-	metricsHTTP *web.Server
+	// resignOffline is set by newBrokerPart. A directory can fail before that, on another goroutine.
+	resignOffline     atomic.Pointer[func([]commitlog.TopicPartition)]
+	observeClients    atomic.Pointer[func(*health.Observations)] // set by ObserveClientsWith
+	notifiers         atomic.Pointer[func() []health.Notifier]   // set by ReportNotifiersWith
+	exportsLagSinceMs atomic.Int64                               // set by ExportLagWith
 }
 
 // Start starts a node and returns once it is serving clients. On failure it closes everything that it opened and
@@ -170,9 +114,7 @@ func Start(ctx context.Context, cfg *config.Static, opts Options) (*Node, error)
 		failed:          make(chan error, 1),
 		heartbeatWanted: make(chan struct{}, 1),
 		metrics:         metrics.New(time.Now),
-		durability:      new(durability),
 		stored:          newStateBudget(cfg),
-		tables:          tableIndex{enabled: map[string]config.TopicSettings{}},
 	}
 
 	// n.opts.FS is replaced with the file system of n.space, which therefore sees the writes to it that fail on a full disk.
@@ -187,11 +129,9 @@ func Start(ctx context.Context, cfg *config.Static, opts Options) (*Node, error)
 	n.opts.FS = n.space.FS()
 	defer context.AfterFunc(ctx, n.space.Stop)() // allows canceling a start that is waiting for disk space
 
+	n.runtime = shard.NewRuntime(n.opts.Clock)
 	n.descriptors = nodeDescriptors(cfg, cmp.Or(opts.DescriptorLimit, descriptorLimit()))
-
 	n.effective.Store(&config.Effective{Static: cfg})
-	n.cachedBufferBytes.Store(cachedBufferBytes(n.effective.Load(), groupBufferKey))
-	n.cachedShareBufferBytes.Store(cachedBufferBytes(n.effective.Load(), shareBufferKey))
 
 	if ignored := cfg.Ignored(); len(ignored) > 0 {
 		n.log.Info(fmt.Sprintf("Ignoring unknown configuration keys: %v", ignored))
@@ -200,7 +140,17 @@ func Start(ctx context.Context, cfg *config.Static, opts Options) (*Node, error)
 
 	n.watchDisks()
 
-	// Close also handles a node that has completed only some of these steps.
+	if err := n.open(ctx); err != nil {
+		return nil, errors.Join(explainDiskError(err), n.release())
+	}
+	if err := n.run(ctx); err != nil {
+		return nil, errors.Join(explainDiskError(err), n.Close())
+	}
+	return n, nil
+}
+
+// open acquires the node's files and ports, and creates its components. After an error, release closes what it has acquired.
+func (n *Node) open(ctx context.Context) error {
 	steps := []func() error{
 		ctx.Err,
 		n.openSecurity,
@@ -209,16 +159,51 @@ func Start(ctx context.Context, cfg *config.Static, opts Options) (*Node, error)
 		n.openStorage,
 		n.listen,
 		n.build,
-		func() error { return n.join(ctx) },
-		n.serve,
-		n.serveMetrics,
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {
-			return nil, errors.Join(explainDiskError(err), n.Close())
+			return err
 		}
 	}
-	return n, nil
+	return nil
+}
+
+// run starts the components, and returns once the node is serving. It starts all that Close stops before it can fail.
+func (n *Node) run(ctx context.Context) error {
+	// The tasks continue until Close, whereas ctx only governs the start.
+	running, stop := context.WithCancel(context.WithoutCancel(ctx))
+	n.stopTasks = stop
+	go n.memory.run(running)
+
+	if n.endpoint != nil {
+		n.accept(n.endpoint.server, n.controllerListeners)
+	}
+	n.metadataLog.Start()
+	if !n.cfg.IsStandalone() {
+		n.tasks.Go(func() { n.logLeaderless(running) })
+	}
+	if n.endpoint != nil {
+		n.endpoint.announce()
+	}
+	n.unsubscribe = n.metadataLog.Subscribe(0, n.publisher)
+
+	if n.broker != nil {
+		if err := n.broker.join(ctx); err != nil {
+			return err
+		}
+	}
+	stored := n.brokerConfigsIn(n.Image())
+	if err := config.CheckStoredSecurity(n.cfg, stored.cluster, stored.broker); err != nil {
+		return err
+	}
+
+	if n.broker != nil {
+		n.broker.serve(running)
+	}
+	// Scripts wait for this message of Kafka's.
+	n.log.Info(fmt.Sprintf("[KafkaRaftServer nodeId=%d] Kafka Server started", n.cfg.NodeID()),
+		logging.LoggerKey, "kafka.server.KafkaRaftServer")
+	return n.serveMetrics()
 }
 
 // Failed returns a channel that receives the node's first fatal error.
@@ -269,8 +254,8 @@ func (n *Node) logger(name string) *slog.Logger { return n.log.With(logging.Logg
 // Security returns the TLS and SASL settings of the listeners.
 func (n *Node) Security() *security.Listeners { return n.security }
 
-// Server returns the server of the broker listeners.
-func (n *Node) Server() *server.Server { return n.server }
+// Server returns the server of the broker listeners. The node must be a broker.
+func (n *Node) Server() *server.Server { return n.broker.server }
 
 // Address returns the host:port at which this machine reaches a broker listener, or "" if the node has no listener
 // of that name. It may differ from the advertised address.

@@ -8,9 +8,9 @@ import (
 
 // offlineDirs returns the data directories that have failed, for heartbeats. Directories whose identity could never be
 // read are omitted, because they were never registered.
-func (n *Node) offlineDirs() []wire.UUID {
+func (b *brokerPart) offlineDirs() []wire.UUID {
 	var offline []wire.UUID
-	for _, d := range n.dirs.Dirs() {
+	for _, d := range b.dirs.Dirs() {
 		if id := wire.UUID(d.DirectoryID); d.Offline && !id.IsZero() {
 			offline = append(offline, id)
 		}
@@ -20,13 +20,13 @@ func (n *Node) offlineDirs() []wire.UUID {
 
 // cordonedDirs returns the data directories that accept no new replicas, for heartbeats. It
 // returns nil until this broker has seen its configuration.
-func (n *Node) cordonedDirs() []wire.UUID {
-	if n.publisher.Image().EndOffset() == 0 {
+func (b *brokerPart) cordonedDirs() []wire.UUID {
+	if b.publisher.Image().EndOffset() == 0 {
 		return nil
 	}
 
 	cordoned := []wire.UUID{} // not nil, which would mean that they are unknown
-	for _, d := range n.dirs.Dirs() {
+	for _, d := range b.dirs.Dirs() {
 		if id := wire.UUID(d.DirectoryID); d.Cordoned && !id.IsZero() {
 			cordoned = append(cordoned, id)
 		}
@@ -47,13 +47,13 @@ func (n *Node) watchDisks() {
 		Session: session,
 		Image:   n.Image,
 		Probe: func() {
-			if n.quorum != nil {
-				n.quorum.ProbeDisk()
+			if n.controller != nil {
+				n.controller.quorum.ProbeDisk()
 			}
 		},
 		Syncs:         n.fsyncs,
-		Fenced:        func() bool { return n.registrar.Fenced.Load() },
-		Disconnect:    func() { n.server.Disconnect() },
+		Fenced:        func() bool { return n.broker.registrar.Fenced.Load() },
+		Disconnect:    func() { n.broker.server.Disconnect() },
 		SendHeartbeat: n.heartbeatNow,
 	})
 }

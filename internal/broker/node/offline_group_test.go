@@ -60,7 +60,7 @@ func TestFailedDirectoryResignsCoordinator(t *testing.T) {
 			code = roundTrip(b.testNode, req, 8, &wire.OffsetFetchResponse{}).Groups[0].ErrorCode
 			return code != wire.CoordinatorLoadInProgress
 		})
-		place, _ := b.dirs.Describe(commitlog.TopicPartition{Topic: metadata.OffsetsTopic, Partition: b.groups.PartitionFor(group)})
+		place, _ := b.dirs.Describe(commitlog.TopicPartition{Topic: metadata.OffsetsTopic, Partition: b.broker.groups.PartitionFor(group)})
 		switch {
 		case place.Dir != b.bad && code != wire.None:
 			t.Errorf("%s in %s: %s", group, place.Dir, code.Name())

@@ -66,8 +66,8 @@ func (n *Node) preflight(ctx context.Context) (err error) {
 	if err = bootstrap.Explain(opts, scratch.openMetadata()); err == nil {
 		err = scratch.checkStoredMetadata()
 	}
-	// An openMetadata that has failed may still have opened the quorum.
-	return errors.Join(append(scratch.stopController(), err, scratch.metadata.Close())...)
+	// An openMetadata that has failed may still have opened the log.
+	return errors.Join(scratch.closeMetadata(), err, scratch.metadata.Close())
 }
 
 // checkStoredMetadata verifies that this release can read the node's metadata log and snapshot.

@@ -7,14 +7,14 @@ import (
 )
 
 // allocateProducerIDs requests a block of producer IDs from the controller (KIP-730).
-func (n *Node) allocateProducerIDs() (txn.Block, error) {
-	id := n.cfg.NodeID()
-	b := n.publisher.Image().Broker(id)
-	if b == nil {
+func (b *brokerPart) allocateProducerIDs() (txn.Block, error) {
+	id := b.cfg.NodeID()
+	registered := b.publisher.Image().Broker(id)
+	if registered == nil {
 		return txn.Block{}, wire.BrokerIdNotRegistered
 	}
 
-	resp, err := n.channel.AllocateProducerIDs(&wire.AllocateProducerIdsRequest{BrokerId: id, BrokerEpoch: b.Epoch})
+	resp, err := b.channel.AllocateProducerIDs(&wire.AllocateProducerIdsRequest{BrokerId: id, BrokerEpoch: registered.Epoch})
 	switch {
 	case err != nil:
 		return txn.Block{}, err
@@ -25,6 +25,6 @@ func (n *Node) allocateProducerIDs() (txn.Block, error) {
 }
 
 // discardProducerIDs is a publisher step. It drops the IDs that may collide with those of a new mirror's source.
-func (n *Node) discardProducerIDs(image *metadata.Image, _ *metadata.Delta) {
-	n.producerIDs.DiscardBelow(image.ProducerIDJump().Floor)
+func (b *brokerPart) discardProducerIDs(image *metadata.Image, _ *metadata.Delta) {
+	b.producerIDs.DiscardBelow(image.ProducerIDJump().Floor)
 }

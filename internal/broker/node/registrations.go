@@ -29,18 +29,18 @@ func (n *Node) controllerRegistration() (wire.ControllerRegistrationRequest, err
 
 // registration returns the request that registers this broker, without its listeners. It also records the new incarnation ID in the
 // data directories.
-func (n *Node) registration() wire.BrokerRegistrationRequest {
+func (b *brokerPart) registration() wire.BrokerRegistrationRequest {
 	req := wire.BrokerRegistrationRequest{
-		BrokerId:            n.cfg.NodeID(),
-		ClusterId:           n.clusterID,
-		PreviousBrokerEpoch: n.dirs.PreviousBrokerEpoch(),
-		IncarnationId:       n.incarnation(),
+		BrokerId:            b.cfg.NodeID(),
+		ClusterId:           b.clusterID,
+		PreviousBrokerEpoch: b.dirs.PreviousBrokerEpoch(),
+		IncarnationId:       b.incarnation(),
 	}
-	if rack := n.cfg.String("broker.rack"); rack != "" {
+	if rack := b.cfg.String("broker.rack"); rack != "" {
 		req.Rack = &rack
 	}
 
-	for _, d := range n.dirs.Dirs() {
+	for _, d := range b.dirs.Dirs() {
 		if !d.Offline {
 			req.LogDirs = append(req.LogDirs, wire.UUID(d.DirectoryID))
 		}
@@ -53,10 +53,10 @@ func (n *Node) registration() wire.BrokerRegistrationRequest {
 	}
 
 	// These are not real features. They carry parts of this broker's configuration into the cluster's metadata.
-	if n.tiering != nil {
+	if b.tiering != nil {
 		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: metadata.StorageConfigured, MaxSupportedVersion: 1})
 	}
-	for _, f := range metadata.SharedFeatures(n.cfg) {
+	for _, f := range metadata.SharedFeatures(b.cfg) {
 		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: f.Name})
 	}
 	return req

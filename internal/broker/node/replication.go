@@ -1,16 +1,53 @@
 package node
 
 import (
+	"math/rand/v2"
 	"net"
 	"strconv"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/broker/cluster/membership"
 	"github.com/brolga-io/brolga/internal/broker/peer"
 	"github.com/brolga-io/brolga/internal/broker/replica"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
+
+// buildReplicas creates the set of replicas, and connects the data directories to it.
+func (b *brokerPart) buildReplicas() {
+	opts := replica.Options{
+		BrokerID:       b.cfg.NodeID(),
+		Logs:           replicaLogs{b.dirs},
+		Rebuilder:      b.dirs,
+		Settings:       b.topicSettings,
+		RandomInt32:    rand.Int32,
+		MaxSessions:    b.cfg.Int("max.incremental.fetch.session.cache.slots"),
+		FetchLimits:    replica.FetchLimits{MaxBytes: b.cfg.Int("fetch.max.bytes")},
+		ReplicaMetrics: &b.metrics.Replica,
+		Metrics:        &b.metrics.Topics,
+		Log:            b.logger(logging.Replica),
+		Admit:          b.space.Admit,
+		FreeBytes:      b.space.FreeBytes,
+		RemoteConfig:   func() replica.RemoteConfig { return replica.RemoteConfigOf(b.effective.Load()) },
+	}
+	if !b.cfg.IsStandalone() {
+		opts.Connect = b.connectLeader
+		opts.AlterPartition = b.channel.AlterPartition
+		opts.BrokerEpoch = b.brokerEpoch
+		opts.Alive, opts.Fenced = b.registrar.Alive, b.registrar.KnowsFenced
+		opts.Replication = replicationConfig(b.cfg)
+		opts.Replication.SessionTimeout = b.durationOr("broker.session.timeout.ms", defaultSessionMs) // the same timeout as the registrar's
+		opts.ThrottledRates = b.throttled.both
+	}
+	b.remote.Connect(&opts)
+
+	b.replicas = replica.NewSet(opts)
+	b.dirs.SetHighWatermarks(b.watermark)
+	b.dirs.SetReplicas(b.replicas)
+	b.dirs.SetOnMoved(b.replicaMoved)
+	b.dirs.SetOnShortened(b.replicas.LogShortened)
+}
 
 // leaderConn is a fetcher's connection to a leader broker.
 type leaderConn struct {
@@ -56,23 +93,13 @@ func (n *Node) brokerAddress(id int32) (string, bool) {
 
 // brokerEpoch returns this process's broker epoch, -1 before its registration. The metadata
 // may contain it before the response to the registration arrives.
-func (n *Node) brokerEpoch() int64 {
-	if n.registrar == nil {
-		return -1
-	}
-
-	epoch := n.registrar.Epoch.Load()
-	if image := n.publisher.Image(); epoch < 0 && n.registrar.Registered(image) {
-		return image.Broker(n.cfg.NodeID()).Epoch
+func (b *brokerPart) brokerEpoch() int64 {
+	epoch := b.registrar.Epoch.Load()
+	if image := b.publisher.Image(); epoch < 0 && b.registrar.Registered(image) {
+		return image.Broker(b.cfg.NodeID()).Epoch
 	}
 	return epoch
 }
-
-// alive reports whether the controller has responded to a heartbeat within the session timeout.
-func (n *Node) alive() bool { return n.registrar != nil && n.registrar.Alive() }
-
-// fenced reports whether the broker knows that it is fenced.
-func (n *Node) fenced() bool { return n.registrar == nil || n.registrar.KnowsFenced() }
 
 // replicationConfig returns the replication settings.
 func replicationConfig(cfg *config.Static) replica.ReplicationConfig {

@@ -24,10 +24,14 @@ func (n *Node) hasScramCredential(mechanism int8, user string) bool {
 
 // disconnectDeletedUsers is a publisher step. It precedes those that can wait for a disk.
 func (n *Node) disconnectDeletedUsers(_ *metadata.Image, delta *metadata.Delta) {
-	for _, srv := range []*server.Server{n.server, n.controllerServer} {
-		if srv != nil && len(delta.ScramCredentials) > 0 {
-			api.DisconnectDeletedUsers(srv, delta)
-		}
+	if len(delta.ScramCredentials) == 0 {
+		return
+	}
+	if n.broker != nil {
+		api.DisconnectDeletedUsers(n.broker.server, delta)
+	}
+	if n.endpoint != nil {
+		api.DisconnectDeletedUsers(n.endpoint.server, delta)
 	}
 }
 
@@ -67,4 +71,11 @@ func (n *Node) listenerSecurity(listener string) server.Security {
 		s.CertificateChecked = api.AuditCertificates(n.audit.Logger(), listener)
 	}
 	return s
+}
+
+// accept makes a server accept connections on listeners whose ports are open.
+func (n *Node) accept(s *server.Server, listeners []boundListener) {
+	for _, l := range listeners {
+		s.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
+	}
 }

@@ -2,48 +2,42 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/base/logging"
-	"github.com/brolga-io/brolga/internal/broker/cluster/membership"
 	"github.com/brolga-io/brolga/internal/broker/server"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
-// forwardGrace is the time that forwarded requests have to complete during shutdown.
-const forwardGrace = 300 * time.Millisecond
+// buildServer creates the server of the broker listeners.
+func (b *brokerPart) buildServer() {
+	cfg := b.serverConfig()
+	cfg.MaxOpen, cfg.Reserved = b.descriptors.clients, b.descriptors.brokers
+	cfg.ReservedListeners = []string{b.cfg.InterBrokerListener()}
+	cfg.SendBufferBytes = bufferBytes(b.cfg, "socket.send.buffer.bytes")
+	cfg.ReceiveBufferBytes = bufferBytes(b.cfg, "socket.receive.buffer.bytes")
+	cfg.Metrics = &b.metrics.Server
+	cfg.AdmitConnection = b.quotas.AdmitConnection
+	cfg.Limits = connectionLimits(b.effective.Load())
+	b.server = server.New(cfg, b.api)
+}
 
-// serve starts serving clients and logs Kafka's startup messages, which scripts wait for.
-func (n *Node) serve() error {
-	id, stored := n.cfg.NodeID(), n.brokerConfigsIn(n.publisher.Image())
-	if err := config.CheckStoredSecurity(n.cfg, stored.cluster, stored.broker); err != nil {
-		return err
+// serve starts serving clients and logs Kafka's startup messages, which scripts wait for. running lasts until the node is closed.
+func (b *brokerPart) serve(running context.Context) {
+	b.serving.Store(true)
+	b.accept(b.server, b.listeners)
+	b.tasks.Go(func() { b.resolveAdvertised(running) })
+
+	id := b.cfg.NodeID()
+	for _, e := range b.registrar.Request.Listeners {
+		b.log.Info(fmt.Sprintf("Listener %s is advertised as %s:%d", e.Name, e.Host, e.Port))
 	}
-
-	n.serving.Store(true)
-	for _, l := range n.listeners {
-		n.server.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
-	}
-
-	if n.isBroker() {
-		ctx, stop := context.WithCancel(context.Background())
-		n.stopLookups = stop
-		n.lookups.Go(func() { n.resolveAdvertised(ctx) })
-
-		for _, e := range n.registrar.Request.Listeners {
-			n.log.Info(fmt.Sprintf("Listener %s is advertised as %s:%d", e.Name, e.Host, e.Port))
-		}
-		n.log.Info(fmt.Sprintf("[BrokerLifecycleManager id=%d] The broker has been unfenced. Transitioning from RECOVERY to RUNNING.", id),
-			logging.LoggerKey, "kafka.server.BrokerLifecycleManager")
-		n.log.Info(fmt.Sprintf("[KafkaServer id=%d] started", id), logging.LoggerKey, "kafka.server.KafkaServer")
-	}
-	n.log.Info(fmt.Sprintf("[KafkaRaftServer nodeId=%d] Kafka Server started", id), logging.LoggerKey, "kafka.server.KafkaRaftServer")
-	return nil
+	b.log.Info(fmt.Sprintf("[BrokerLifecycleManager id=%d] The broker has been unfenced. Transitioning from RECOVERY to RUNNING.", id),
+		logging.LoggerKey, "kafka.server.BrokerLifecycleManager")
+	b.log.Info(fmt.Sprintf("[KafkaServer id=%d] started", id), logging.LoggerKey, "kafka.server.KafkaServer")
 }
 
 // bufferBytes returns the size of a socket buffer; 0 lets the operating system choose. That is
@@ -107,186 +101,4 @@ func connectionLimits(cfg *config.Effective) server.Limits {
 		}
 	}
 	return limits
-}
-
-// Close stops serving clients and then stops the other components. Last, each data directory gets its clean-shutdown file, but only
-// if all its logs were synced. That has no time limit, so Close blocks while a disk hangs.
-//
-// Start also calls Close after any of its steps has failed, so most components may be missing.
-func (n *Node) Close() error {
-	begin := time.Now()
-
-	if n.publisher != nil {
-		defer n.publisher.stop() // a topic creation that outlasted its request may still be waiting for metadata
-	}
-	n.space.Stop() // writes that are waiting for disk space would block the shutdown
-
-	if n.balancer != nil {
-		n.balancer.Stop()
-		defer n.balancer.Wait()
-	}
-	if n.stopLeaderless != nil {
-		n.stopLeaderless()
-		defer n.leaderless.Wait()
-	}
-	if n.stopLookups != nil {
-		n.stopLookups()
-		defer n.lookups.Wait()
-	}
-	if n.stopBackstop != nil {
-		defer close(n.stopBackstop)
-	}
-	if n.memory != nil {
-		n.memory.stop()
-	}
-	if n.metricsHTTP != nil {
-		n.metricsHTTP.Close()
-	}
-
-	// The broker keeps serving during the leadership transfers, because it leads each partition until its transfer is complete.
-	approved := false
-	if n.serving.Load() && n.registrar != nil && usesControlledShutdown(n.cfg) {
-		extra := time.Duration(n.publisher.Image().PartitionCount()) * leadershipTransferPerPartition
-		approved = n.registrar.ControlledShutdown(leadershipTransferTimeout + extra)
-		// A long leadership transfer postpones the other deadlines.
-		begin = begin.Add(max(0, time.Since(begin)-leadershipTransferTimeout))
-	}
-
-	n.stopServer(max(minRequestGrace, requestsDeadline-time.Since(begin)))
-	if approved && n.isController() {
-		membership.AwaitOtherShutdowns(n.publisher, n.cfg.NodeID(), controllerDeadline-time.Since(begin))
-	}
-	if !n.serving.Load() {
-		closeAll(n.listeners) // the server has never been given these sockets
-	}
-
-	if n.unsubscribe != nil {
-		n.stopBroker() // join has set unsubscribe, so the broker's components may be running
-	}
-	n.interruptMirrors() // the node may never have started
-	if n.logEnds != nil {
-		n.logEnds.Close()
-		n.diskUsage.Close()
-	}
-
-	if n.groups != nil {
-		n.groups.Close()
-	}
-	if n.shareCoordinator != nil {
-		n.shareSender.close() // first, to abort the requests to other brokers that are in flight
-		n.sharePersister.Close()
-		n.shares.Close()
-		n.shareCoordinator.Close()
-	}
-	if n.transactions != nil {
-		n.txnSender.close() // likewise
-		n.transactions.Close()
-		n.verifier.Close()
-		n.orphans.Close()
-	}
-
-	errs := n.stopController()
-	if n.runtime != nil {
-		n.runtime.Close()
-	}
-	if n.security != nil {
-		n.security.Close()
-	}
-
-	n.audit.Close()
-	n.space.Close()
-	if n.dirs != nil {
-		disposable := n.opts.Disposable != nil && n.opts.Disposable()
-		errs = append(errs, n.dirs.Close(!disposable), n.metadata.Close())
-	}
-
-	n.log.Info(fmt.Sprintf("[KafkaServer id=%d] shut down completed", n.cfg.NodeID()), logging.LoggerKey, "kafka.server.KafkaServer")
-	return errors.Join(errs...)
-}
-
-// stopServer gives in-flight requests a grace period to finish. Requests that wait for another node are aborted
-// earlier, after forwardGrace.
-func (n *Node) stopServer(grace time.Duration) {
-	if n.topicRestorer != nil {
-		n.topicRestorer.Close() // a restore can be repeated on the next coordinator
-	}
-	n.interruptMirrors()
-
-	if n.forwarder != nil {
-		late := time.AfterFunc(forwardGrace, n.forwarder.Close)
-		defer n.forwarder.Close()
-		defer late.Stop()
-	}
-	if n.txnSender != nil {
-		late := time.AfterFunc(forwardGrace, func() {
-			n.txnSender.close()
-			n.shareSender.close()
-		})
-		defer late.Stop()
-	}
-
-	if n.server != nil {
-		n.server.Shutdown(grace)
-	}
-}
-
-// stopBroker stops the components that join started.
-func (n *Node) stopBroker() {
-	n.channel.Close() // an in-flight request must not delay the shutdown
-	if n.controllerRegistrar != nil {
-		n.controllerRegistrar.Close()
-	}
-	if n.voter != nil {
-		n.voter.Close()
-	}
-	if n.hanging != nil {
-		n.hanging.Close()
-	}
-	if n.registrar != nil {
-		n.registrar.Close()
-		n.assigner.Close()
-	}
-
-	n.unsubscribe()
-	n.durability.syncing.Wait() // after unsubscribe, because a publisher step starts these syncs
-
-	if n.mirrors != nil {
-		n.mirrors.Close()
-	}
-	if n.backups != nil {
-		n.backupConns.close()
-		n.backups.Close()
-	}
-	if n.remote != nil {
-		n.remote.Close()
-	}
-	n.snapshots.close()
-	n.replicas.Close()
-}
-
-// stopController stops the controller and closes the metadata log. The node stays reachable until it has transferred the
-// quorum leadership.
-func (n *Node) stopController() (errs []error) {
-	if n.controller != nil {
-		n.controller.Close()
-	}
-	if n.metadataLog != nil {
-		errs = append(errs, n.metadataLog.Close(), n.discardIfRemoved())
-	}
-	if n.network != nil {
-		n.network.Close()
-	}
-	if n.controllerServer != nil {
-		n.controllerServer.Shutdown(0)
-	}
-	closeAll(n.controllerListeners)
-	if n.probes != nil {
-		n.probes.Close()
-	}
-	return errs
-}
-
-// usesControlledShutdown reports whether the broker performs a controlled shutdown.
-func usesControlledShutdown(cfg *config.Static) bool {
-	return !cfg.IsStandalone() && cfg.Bool("controlled.shutdown.enable")
 }

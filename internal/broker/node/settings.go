@@ -29,8 +29,6 @@ func (n *Node) reconfigure(image *metadata.Image, _ *metadata.Delta) {
 	if cleaner := cleanerConfig(n.cfg, effective); cleaner != cleanerConfig(n.cfg, n.effective.Load()) {
 		n.dirs.SetCleaner(cleaner)
 	}
-	n.cachedBufferBytes.Store(cachedBufferBytes(effective, groupBufferKey))
-	n.cachedShareBufferBytes.Store(cachedBufferBytes(effective, shareBufferKey))
 
 	before := n.effective.Swap(effective)
 	// Only the keys that are new or have changed are logged.
@@ -56,16 +54,25 @@ func (n *Node) reconfigure(image *metadata.Image, _ *metadata.Delta) {
 			n.dirs.SetProducerIDExpiration(ms)
 		}
 	}
-	n.server.SetLimits(connectionLimits(effective))
 	n.security.Reload()
-	n.throttled.leader.Store(throttledRate(effective, "leader.replication.throttled.rate"))
-	n.throttled.follower.Store(throttledRate(effective, "follower.replication.throttled.rate"))
-	if fetchers, ok := effective.Lookup("num.replica.fetchers"); ok {
-		if count, err := strconv.Atoi(fetchers); err == nil {
-			n.replicas.SetFetchers(count)
-		}
+	if n.broker != nil {
+		n.broker.applyConfig(effective)
 	}
 	n.dirs.SetMoveRate(throttledRate(effective, "replica.alter.log.dirs.io.max.bytes.per.second"))
+}
+
+// applyConfig passes a changed configuration to the components of the broker.
+func (b *brokerPart) applyConfig(effective *config.Effective) {
+	b.cachedBufferBytes.Store(cachedBufferBytes(effective, groupBufferKey))
+	b.cachedShareBufferBytes.Store(cachedBufferBytes(effective, shareBufferKey))
+	b.server.SetLimits(connectionLimits(effective))
+	b.throttled.leader.Store(throttledRate(effective, "leader.replication.throttled.rate"))
+	b.throttled.follower.Store(throttledRate(effective, "follower.replication.throttled.rate"))
+	if fetchers, ok := effective.Lookup("num.replica.fetchers"); ok {
+		if count, err := strconv.Atoi(fetchers); err == nil {
+			b.replicas.SetFetchers(count)
+		}
+	}
 }
 
 // cordon applies cordoned.log.dirs and reports any change to the controller (KIP-1066).
@@ -227,13 +234,13 @@ func (n *Node) minISR(image *metadata.Image, topic string) int {
 }
 
 // offsetsMaxMessageBytes returns the maximum batch size of __consumer_offsets.
-func (n *Node) offsetsMaxMessageBytes() int {
-	return int(n.topicSettings(n.publisher.Image(), metadata.OffsetsTopic).MaxMessageBytes)
+func (b *brokerPart) offsetsMaxMessageBytes() int {
+	return int(b.topicSettings(b.publisher.Image(), metadata.OffsetsTopic).MaxMessageBytes)
 }
 
 // watermark returns a partition's current high watermark.
-func (n *Node) watermark(tp commitlog.TopicPartition) (int64, bool) {
-	p, err := n.replicas.Find(n.publisher.Image(), tp.Topic, tp.Partition)
+func (b *brokerPart) watermark(tp commitlog.TopicPartition) (int64, bool) {
+	p, err := b.replicas.Find(b.publisher.Image(), tp.Topic, tp.Partition)
 	if err != nil || p.Log() == nil { // the replica has failed to open its log
 		return 0, false
 	}

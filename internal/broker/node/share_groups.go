@@ -22,28 +22,28 @@ func shareConfig(cfg *config.Static) share.Config {
 }
 
 // sharePartitions returns the number of partitions that __share_group_state has or will have.
-func (n *Node) sharePartitions() int32 {
-	if t := n.publisher.Image().TopicByName(metadata.ShareStateTopic); t != nil {
+func (b *brokerPart) sharePartitions() int32 {
+	if t := b.publisher.Image().TopicByName(metadata.ShareStateTopic); t != nil {
 		return int32(t.PartitionCount())
 	}
-	return int32(n.cfg.Int("share.coordinator.state.topic.num.partitions"))
+	return int32(b.cfg.Int("share.coordinator.state.topic.num.partitions"))
 }
 
 // buildShareGroups creates the share coordinator and the persister, which sends requests to the share coordinators of
 // all brokers.
-func (n *Node) buildShareGroups() {
-	n.shareCoordinator = share.New(share.Options{
-		Runtime: n.runtime, Config: shareConfig(n.cfg), Partitions: n.sharePartitions, Log: n.logger(logging.Share),
+func (b *brokerPart) buildShareGroups() {
+	b.shareCoordinator = share.New(share.Options{
+		Runtime: b.runtime, Config: shareConfig(b.cfg), Partitions: b.sharePartitions, Log: b.logger(logging.Share),
 		Exists: func(topic wire.UUID, partition int32) bool {
-			t := n.publisher.Image().TopicByID(topic)
+			t := b.publisher.Image().TopicByID(topic)
 			return t != nil && t.Partition(partition) != nil
 		},
-		Remind: func(all []share.Unfinished) { go n.remindLeaders(all) },
+		Remind: func(all []share.Unfinished) { go b.remindLeaders(all) },
 	})
 
-	n.shareSender = &shareSender{n: n, brokerConns: newBrokerConns(n, shareRequestTimeout)}
-	n.sharePersister = share.NewPersister(share.PersisterOptions{
-		Runtime: n.runtime, Image: n.publisher.Image, Sender: n.shareSender, RetryTimeout: shareRequestTimeout,
+	b.shareSender = &shareSender{b: b, brokerConns: b.connectBrokers(shareRequestTimeout)}
+	b.sharePersister = share.NewPersister(share.PersisterOptions{
+		Runtime: b.runtime, Image: b.publisher.Image, Sender: b.shareSender, RetryTimeout: shareRequestTimeout,
 	})
 }
 
@@ -52,19 +52,19 @@ const shareRequestTimeout = 5 * time.Second
 
 // shareSender implements share.Sender.
 type shareSender struct {
-	n *Node
+	b *brokerPart
 	*brokerConns
 }
 
 // statePartition returns the partition of __share_group_state that stores a share partition's state, for use as a
 // request key.
 func (s *shareSender) statePartition(group string, topic wire.UUID, partition int32) string {
-	return strconv.Itoa(int(s.n.shareCoordinator.PartitionFor(share.KeyOf(group, topic, partition))))
+	return strconv.Itoa(int(s.b.shareCoordinator.PartitionFor(share.KeyOf(group, topic, partition))))
 }
 
 // listOffsets sends a ListOffsets request to the leaders of its partitions and merges the responses.
-func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
-	image := n.publisher.Image()
+func (b *brokerPart) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
+	image := b.publisher.Image()
 	resp := &wire.ListOffsetsResponse{}
 	addUnavailable := func(topic string, partition int32) {
 		row := wire.ListOffsetsResponseListOffsetsPartitionResponse{}
@@ -101,9 +101,9 @@ func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsRespon
 	// The partitions of a leader that cannot be reached get the same error as those without a leader.
 	for leader, leaderReq := range byLeader {
 		leaderResp := new(wire.ListOffsetsResponse)
-		if leader == n.cfg.NodeID() {
-			leaderResp = n.api.ListOffsets(leaderReq)
-		} else if err := n.shareSender.send(leader, "offsets", "", leaderReq, leaderResp); err != nil {
+		if leader == b.cfg.NodeID() {
+			leaderResp = b.api.ListOffsets(leaderReq)
+		} else if err := b.shareSender.send(leader, "offsets", "", leaderReq, leaderResp); err != nil {
 			for _, reqTopic := range leaderReq.Topics {
 				for _, reqPartition := range reqTopic.Partitions {
 					addUnavailable(reqTopic.Name, reqPartition.PartitionIndex)
@@ -120,8 +120,8 @@ func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsRespon
 func (s *shareSender) InitializeShareGroupState(
 	broker int32, req *wire.InitializeShareGroupStateRequest,
 ) (*wire.InitializeShareGroupStateResponse, error) {
-	if broker == s.n.cfg.NodeID() {
-		return s.n.shareCoordinator.Initialize(req), nil
+	if broker == s.b.cfg.NodeID() {
+		return s.b.shareCoordinator.Initialize(req), nil
 	}
 	resp := new(wire.InitializeShareGroupStateResponse)
 	return resp, s.send(broker, "share groups", req.GroupId, req, resp)
@@ -129,8 +129,8 @@ func (s *shareSender) InitializeShareGroupState(
 
 // ReadShareGroupState implements share.Sender.
 func (s *shareSender) ReadShareGroupState(broker int32, req *wire.ReadShareGroupStateRequest) (*wire.ReadShareGroupStateResponse, error) {
-	if broker == s.n.cfg.NodeID() {
-		return s.n.shareCoordinator.Read(req), nil
+	if broker == s.b.cfg.NodeID() {
+		return s.b.shareCoordinator.Read(req), nil
 	}
 	resp := new(wire.ReadShareGroupStateResponse)
 	key := s.statePartition(req.GroupId, req.Topics[0].TopicId, req.Topics[0].Partitions[0].Partition)
@@ -141,8 +141,8 @@ func (s *shareSender) ReadShareGroupState(broker int32, req *wire.ReadShareGroup
 func (s *shareSender) WriteShareGroupState(
 	broker int32, req *wire.WriteShareGroupStateRequest,
 ) (*wire.WriteShareGroupStateResponse, error) {
-	if broker == s.n.cfg.NodeID() {
-		return s.n.shareCoordinator.Write(req), nil
+	if broker == s.b.cfg.NodeID() {
+		return s.b.shareCoordinator.Write(req), nil
 	}
 	resp := new(wire.WriteShareGroupStateResponse)
 	key := s.statePartition(req.GroupId, req.Topics[0].TopicId, req.Topics[0].Partitions[0].Partition)
@@ -153,8 +153,8 @@ func (s *shareSender) WriteShareGroupState(
 func (s *shareSender) DeleteShareGroupState(
 	broker int32, req *wire.DeleteShareGroupStateRequest,
 ) (*wire.DeleteShareGroupStateResponse, error) {
-	if broker == s.n.cfg.NodeID() {
-		return s.n.shareCoordinator.Delete(req), nil
+	if broker == s.b.cfg.NodeID() {
+		return s.b.shareCoordinator.Delete(req), nil
 	}
 	resp := new(wire.DeleteShareGroupStateResponse)
 	return resp, s.send(broker, "share groups", req.GroupId, req, resp)
@@ -164,8 +164,8 @@ func (s *shareSender) DeleteShareGroupState(
 func (s *shareSender) ReadShareGroupStateSummary(
 	broker int32, req *wire.ReadShareGroupStateSummaryRequest,
 ) (*wire.ReadShareGroupStateSummaryResponse, error) {
-	if broker == s.n.cfg.NodeID() {
-		return s.n.shareCoordinator.ReadSummary(req), nil
+	if broker == s.b.cfg.NodeID() {
+		return s.b.shareCoordinator.ReadSummary(req), nil
 	}
 	resp := new(wire.ReadShareGroupStateSummaryResponse)
 	return resp, s.send(broker, "share groups", req.GroupId, req, resp)

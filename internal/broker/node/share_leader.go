@@ -15,41 +15,41 @@ import (
 )
 
 // buildShareLeader creates the component that delivers records to share groups.
-func (n *Node) buildShareLeader() {
-	n.shares = share.NewLeader(share.LeaderOptions{
-		Runtime: n.runtime,
+func (b *brokerPart) buildShareLeader() {
+	b.shares = share.NewLeader(share.LeaderOptions{
+		Runtime: b.runtime,
 		Find: func(topic wire.UUID, partition int32) (share.Source, error) {
-			p, err := n.replicas.FindByID(n.publisher.Image(), topic, partition)
+			p, err := b.replicas.FindByID(b.publisher.Image(), topic, partition)
 			if err != nil {
 				return nil, err
 			}
 			return p, nil
 		},
-		States:      n.sharePersister,
-		Group:       n.sharedRecordsConfig,
-		MaxSessions: n.cfg.Int("group.share.max.share.sessions"),
-		MaxBytes:    n.cfg.Int("fetch.max.bytes"),
+		States:      b.sharePersister,
+		Group:       b.sharedRecordsConfig,
+		MaxSessions: b.cfg.Int("group.share.max.share.sessions"),
+		MaxBytes:    b.cfg.Int("fetch.max.bytes"),
 		// The API is built later.
-		WithDecoder: func(owner memory.Owner, ordinary bool, work func()) { n.api.WithDecoder(owner, ordinary, work) },
-		DeadLetters: deadLetters{n},
-		Metrics:     &n.metrics.Share,
-		Log:         n.logger(logging.Share),
+		WithDecoder: func(owner memory.Owner, ordinary bool, work func()) { b.api.WithDecoder(owner, ordinary, work) },
+		DeadLetters: deadLetters{b},
+		Metrics:     &b.metrics.Share,
+		Log:         b.logger(logging.Share),
 	})
 }
 
 // reconfigureShares is a publisher step that applies changed group configs to waiting records.
-func (n *Node) reconfigureShares(_ *metadata.Image, d *metadata.Delta) {
+func (b *brokerPart) reconfigureShares(_ *metadata.Image, d *metadata.Delta) {
 	for _, r := range d.Configs {
 		if r.Type == metadata.GroupResource {
-			n.shares.Reconfigure(r.Name)
+			b.shares.Reconfigure(r.Name)
 		}
 	}
 }
 
 // queueProblems returns the problems of share groups in the partitions that this broker leads, sorted.
-func (n *Node) queueProblems() []health.QueueProblem {
-	all := n.shares.Problems(func(topic string) int64 {
-		if settings := n.topicSettings(n.publisher.Image(), topic); settings.Delete {
+func (b *brokerPart) queueProblems() []health.QueueProblem {
+	all := b.shares.Problems(func(topic string) int64 {
+		if settings := b.topicSettings(b.publisher.Image(), topic); settings.Delete {
 			return settings.RetentionMs
 		}
 		return -1 // the topic does not delete records by age
@@ -57,16 +57,16 @@ func (n *Node) queueProblems() []health.QueueProblem {
 
 	slices.SortFunc(all, health.QueueProblem.Compare)
 	// One problem stands for all partitions of a topic, so that they do not crowd out those of other groups.
-	all = slices.CompactFunc(all, func(a, b health.QueueProblem) bool {
-		a.At = b.At
-		return a == b
+	all = slices.CompactFunc(all, func(x, y health.QueueProblem) bool {
+		x.At = y.At
+		return x == y
 	})
 	return all[:min(len(all), adminapi.MaxReplicaProblems)]
 }
 
 // sharedRecordsConfig returns the record delivery settings of a share group.
-func (n *Node) sharedRecordsConfig(id string) share.GroupConfig {
-	image, effective := n.publisher.Image(), n.effective.Load()
+func (b *brokerPart) sharedRecordsConfig(id string) share.GroupConfig {
+	image, effective := b.publisher.Image(), b.effective.Load()
 	configs := image.Config(metadata.GroupResource, id)
 	text := func(name string) string {
 		value, _, _ := effective.GroupValue(name, configs)

@@ -1,11 +1,13 @@
 package node
 
 import (
+	"errors"
+	"fmt"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/broker/cluster/membership"
-	"github.com/brolga-io/brolga/internal/model/metadata"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // The steps of Close that wait for clients or other nodes have deadlines, measured from the start of the shutdown, so a slow step
@@ -19,6 +21,8 @@ const (
 	requestsDeadline = 1100 * time.Millisecond
 	// minRequestGrace is the minimum grace period for in-flight requests.
 	minRequestGrace = 100 * time.Millisecond
+	// forwardGrace is the grace period for in-flight requests that wait for another node.
+	forwardGrace = 300 * time.Millisecond
 	// controllerDeadline is how long a controller keeps running so that other brokers can complete their
 	// controlled shutdown.
 	controllerDeadline = 1300 * time.Millisecond
@@ -27,15 +31,109 @@ const (
 	clusterStopDelay = 200 * time.Millisecond
 )
 
-// confirmShutdowns is a publisher step. A broker may shut down once all others have confirmed that they know the new
-// leaders. This step sends the confirmation immediately instead of with the next regular heartbeat.
-func (n *Node) confirmShutdowns(image *metadata.Image, _ *metadata.Delta) {
-	if membership.OthersShuttingDown(image, n.cfg.NodeID()) {
-		n.heartbeatNow()
+// Close stops serving clients and then stops the other components. Last, each data directory gets its clean-shutdown file, but only
+// if all its logs were synced. That has no time limit, so Close blocks while a disk hangs.
+func (n *Node) Close() error {
+	begin := time.Now()
+	defer n.publisher.stop() // a topic creation that outlasted its request may still be waiting for metadata
+	n.space.Stop()           // writes that are waiting for disk space would block the shutdown
+
+	if n.controller != nil {
+		n.controller.balancer.Stop()
+		defer n.controller.balancer.Wait()
 	}
+	n.stopTasks()
+	defer n.tasks.Wait()
+	defer close(n.stopBackstop)
+	if n.metricsHTTP != nil {
+		n.metricsHTTP.Close()
+	}
+
+	if n.broker != nil {
+		n.broker.drain(begin)
+	}
+
+	n.channel.Close() // an in-flight request must not delay the shutdown
+	if n.endpoint != nil {
+		n.endpoint.stopAnnouncing()
+	}
+	if n.broker != nil {
+		n.broker.leave()
+	}
+
+	// The publisher's steps use the broker's components, and they start the syncs and the snapshots.
+	n.unsubscribe()
+	n.durability.syncing.Wait()
+	if n.broker != nil {
+		n.broker.close()
+	}
+	n.snapshots.close()
+	return n.release()
 }
 
-// heartbeatNow triggers an immediate heartbeat.
-func (n *Node) heartbeatNow() {
-	sched.Notify(n.heartbeatWanted)
+// release closes what Node.open has opened. It also follows an open that has failed halfway.
+func (n *Node) release() error {
+	n.space.Stop()
+	closeAll(n.listeners)
+	err := n.closeMetadata()
+	closeAll(n.controllerListeners)
+	n.runtime.Close()
+	if n.security != nil {
+		n.security.Close()
+	}
+
+	n.audit.Close()
+	n.space.Close()
+	if n.dirs != nil {
+		disposable := n.opts.Disposable != nil && n.opts.Disposable()
+		err = errors.Join(err, n.dirs.Close(!disposable), n.metadata.Close())
+	}
+
+	n.log.Info(fmt.Sprintf("[KafkaServer id=%d] shut down completed", n.cfg.NodeID()), logging.LoggerKey, "kafka.server.KafkaServer")
+	return err
+}
+
+// drain transfers the broker's leaderships and stops serving clients. begin is the start of the shutdown.
+func (b *brokerPart) drain(begin time.Time) {
+	// The broker keeps serving during the leadership transfers, because it leads each partition until its transfer is complete.
+	approved := false
+	if b.serving.Load() && usesControlledShutdown(b.cfg) {
+		extra := time.Duration(b.Image().PartitionCount()) * leadershipTransferPerPartition
+		approved = b.registrar.ControlledShutdown(leadershipTransferTimeout + extra)
+		// A long leadership transfer postpones the other deadlines.
+		begin = begin.Add(max(0, time.Since(begin)-leadershipTransferTimeout))
+	}
+
+	b.stopServer(max(minRequestGrace, requestsDeadline-time.Since(begin)))
+	if approved && b.isController() {
+		membership.AwaitOtherShutdowns(b.publisher, b.cfg.NodeID(), controllerDeadline-time.Since(begin))
+	}
+	closeAll(b.listeners) // the server closes them only if it has served them
+}
+
+// stopServer gives in-flight requests a grace period to finish. Requests that wait for another node are aborted
+// earlier, after forwardGrace.
+func (b *brokerPart) stopServer(grace time.Duration) {
+	if b.topicRestorer != nil {
+		b.topicRestorer.Close() // a restore can be repeated on the next coordinator
+	}
+	b.interruptMirrors()
+
+	if b.forwarder != nil {
+		late := time.AfterFunc(forwardGrace, b.forwarder.Close)
+		defer b.forwarder.Close()
+		defer late.Stop()
+	}
+	late := time.AfterFunc(forwardGrace, func() {
+		b.txnSender.close()
+		b.shareSender.close()
+	})
+	defer late.Stop()
+
+	b.server.Shutdown(grace)
+}
+
+// usesControlledShutdown reports whether the broker performs a controlled shutdown.
+func usesControlledShutdown(cfg *config.Static) bool {
+	return !cfg.IsStandalone() && cfg.Bool("controlled.shutdown.enable")
 }

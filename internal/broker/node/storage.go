@@ -124,7 +124,9 @@ func explainDiskError(err error) error {
 // directoryFailed is called when a data directory goes offline. The node stops if it was the only one or held the metadata log.
 func (n *Node) directoryFailed(f logdir.Failure) {
 	n.log.Error("Data directory is offline", "dir", f.Dir, "partitions", len(f.Partitions), "err", explainDiskError(f.Err))
-	n.resignOffline(f.Partitions)
+	if resign := n.resignOffline.Load(); resign != nil {
+		(*resign)(f.Partitions)
+	}
 	n.heartbeatNow() // heartbeats report offline directories to the controller
 	if len(n.cfg.LogDirs()) == 1 || f.Dir == n.cfg.MetadataLogDir() {
 		n.fail(fmt.Errorf("data directory %s failed: %w", f.Dir, f.Err))

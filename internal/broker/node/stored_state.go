@@ -39,8 +39,8 @@ func (n *Node) failoverState() int64 {
 			active++
 		}
 	}
-	if n.groups == nil || active < 2 {
+	if n.broker == nil || active < 2 {
 		return 0
 	}
-	return (n.groups.Ledger().Charged() + n.transactions.Ledger().Charged()) / int64(active-1)
+	return (n.broker.groups.Ledger().Charged() + n.broker.transactions.Ledger().Charged()) / int64(active-1)
 }

@@ -37,8 +37,8 @@ type tableIndex struct {
 }
 
 // indexTables is a publisher step that updates the index, and wakes the table writer if the change concerns a topic with a table.
-func (n *Node) indexTables(image *metadata.Image, delta *metadata.Delta) {
-	index := &n.tables
+func (b *brokerPart) indexTables(image *metadata.Image, delta *metadata.Delta) {
+	index := &b.tables
 	changed := false
 	update := func(topic string) {
 		index.mu.Lock()
@@ -48,7 +48,7 @@ func (n *Node) indexTables(image *metadata.Image, delta *metadata.Delta) {
 		}
 		changed = true
 		delete(index.enabled, topic)
-		if settings := n.topicSettings(image, topic); settings.Table {
+		if settings := b.topicSettings(image, topic); settings.Table {
 			index.enabled[topic] = settings
 		}
 	}
@@ -77,14 +77,15 @@ func (x *tableIndex) topics() map[string]config.TopicSettings {
 	return maps.Clone(x.enabled)
 }
 
-// AttachTables connects the table writer in this process to the node's metadata, Admin API and findings.
-func (n *Node) AttachTables(s *TableService) { n.tables.service.Store(s) }
+// AttachTables connects the table writer in this process to the node's metadata, Admin API and findings. The node must be a broker.
+func (n *Node) AttachTables(s *TableService) { n.broker.tables.service.Store(s) }
 
 // ExportedTopics returns the topics whose tables this broker must write now.
 func (n *Node) ExportedTopics() map[string]config.TopicSettings {
-	exported := n.tables.topics()
+	b := n.broker
+	exported := b.tables.topics()
 	maps.DeleteFunc(exported, func(topic string, _ config.TopicSettings) bool {
-		return !n.leadsTable(topic) || n.tableRejection(topic) != ""
+		return !b.leadsTable(topic) || b.tableRejection(topic) != ""
 	})
 	return exported
 }
@@ -95,44 +96,44 @@ func (n *Node) IsSecured() bool {
 }
 
 // leadsTable reports whether this broker is responsible for a topic's table, which is the case if it leads partition 0.
-func (n *Node) leadsTable(topic string) bool {
-	t := n.Image().TopicByName(topic)
-	return t != nil && t.Partition(0) != nil && t.Partition(0).Leader == n.cfg.NodeID()
+func (b *brokerPart) leadsTable(topic string) bool {
+	t := b.Image().TopicByName(topic)
+	return t != nil && t.Partition(0) != nil && t.Partition(0).Leader == b.cfg.NodeID()
 }
 
 // tableRejection returns why this broker may not export a topic, or "" if it may. For the topic "", it returns why it may export none.
-func (n *Node) tableRejection(topic string) string {
-	allowed := n.cfg.List("tables.allowed.topics")
+func (b *brokerPart) tableRejection(topic string) string {
+	allowed := b.cfg.List("tables.allowed.topics")
 	switch {
-	case n.cfg.String("tables.url") == "":
+	case b.cfg.String("tables.url") == "":
 		return fmt.Sprintf("tables are disabled on broker %d; set tables.url on all brokers and restart them. "+
-			"For a container, follow docs/use/tables.md#in-containers", n.cfg.NodeID())
+			"For a container, follow docs/use/tables.md#in-containers", b.cfg.NodeID())
 	case strings.HasPrefix(topic, "__") || topic == metadata.SchemasTopic:
 		return "an internal topic cannot be exported as a table; leave table.enable unset"
-	case topic != "" && !config.MatchesTopic(allowed, topic) && (len(allowed) > 0 || n.IsSecured()):
+	case topic != "" && !config.MatchesTopic(allowed, topic) && (len(allowed) > 0 || b.IsSecured()):
 		// An empty list allows no topic on a secured node, and all topics on any other.
-		return fmt.Sprintf("broker %d may not export the topic; add it to tables.allowed.topics on all brokers and restart them", n.cfg.NodeID())
+		return fmt.Sprintf("broker %d may not export the topic; add it to tables.allowed.topics on all brokers and restart them", b.cfg.NodeID())
 	}
 	return ""
 }
 
 // enabledTables returns the state of the enabled tables that this broker is responsible for, and placeholders for the others.
-func (n *Node) enabledTables(visible func(string) bool) (own, others []adminapi.Table) {
+func (b *brokerPart) enabledTables(visible func(string) bool) (own, others []adminapi.Table) {
 	written := map[string]adminapi.Table{}
-	if s := n.tables.service.Load(); s != nil {
+	if s := b.tables.service.Load(); s != nil {
 		for _, t := range s.Status() {
 			written[t.Topic] = t
 		}
 	}
 
-	for _, topic := range slices.Sorted(maps.Keys(n.tables.topics())) {
+	for _, topic := range slices.Sorted(maps.Keys(b.tables.topics())) {
 		if !visible(topic) {
 			continue
 		}
 
 		t, known := written[topic]
-		switch rejection := n.tableRejection(topic); {
-		case !n.leadsTable(topic):
+		switch rejection := b.tableRejection(topic); {
+		case !b.leadsTable(topic):
 			others = append(others, unwrittenTable(topic, adminapi.TableFailing,
 				"the leader of partition 0 has not reported on the table; check that it is running a release that supports tables"))
 		case rejection != "":
@@ -152,11 +153,11 @@ func unwrittenTable(topic string, state adminapi.TableState, problem string) adm
 }
 
 // tableProblems returns the problems of the tables that this broker is responsible for, up to a limit for each kind.
-func (n *Node) tableProblems() (all []health.TableProblem) {
-	own, _ := n.enabledTables(n.leadsTable)
+func (b *brokerPart) tableProblems() (all []health.TableProblem) {
+	own, _ := b.enabledTables(b.leadsTable)
 	counts := map[health.Name]int{}
 	for _, t := range own {
-		if n.tableRejection(t.Topic) != "" { // waiting will not help
+		if b.tableRejection(t.Topic) != "" { // waiting will not help
 			t.State = adminapi.TableBlocked
 		}
 		for _, p := range t.Problems() {
@@ -170,12 +171,12 @@ func (n *Node) tableProblems() (all []health.TableProblem) {
 }
 
 // tableStatus implements api.TableStatusFunc.
-func (n *Node) tableStatus(query adminapi.TableQuery, user string, visible func(string) bool) (status adminapi.TableStatus) {
-	status.Leader = n.leadsTable(query.Topic)
-	status.Refusal = n.tableRejection(query.Topic)
-	status.Tables, status.Others = n.enabledTables(visible)
+func (b *brokerPart) tableStatus(query adminapi.TableQuery, user string, visible func(string) bool) (status adminapi.TableStatus) {
+	status.Leader = b.leadsTable(query.Topic)
+	status.Refusal = b.tableRejection(query.Topic)
+	status.Tables, status.Others = b.enabledTables(visible)
 
-	service := n.tables.service.Load()
+	service := b.tables.service.Load()
 	if service != nil && query.Topic != "" {
 		status.Settings = service.Settings
 	}
@@ -183,8 +184,8 @@ func (n *Node) tableStatus(query adminapi.TableQuery, user string, visible func(
 	case !query.Stored:
 		status.Others = nil
 	case service != nil:
-		n.addStoredTables(&status, query.Topic, user, visible)
-	case n.cfg.String("tables.url") != "":
+		b.addStoredTables(&status, query.Topic, user, visible)
+	case b.cfg.String("tables.url") != "":
 		status.StoreError = "the broker is starting; try again"
 	}
 
@@ -195,7 +196,7 @@ func (n *Node) tableStatus(query adminapi.TableQuery, user string, visible func(
 }
 
 // addStoredTables adds what the store contains to status: the contents of the enabled tables, and entries for the stopped ones.
-func (n *Node) addStoredTables(status *adminapi.TableStatus, topic, user string, visible func(string) bool) {
+func (b *brokerPart) addStoredTables(status *adminapi.TableStatus, topic, user string, visible func(string) bool) {
 	enabled := map[string]*adminapi.Table{}
 	for _, tables := range [][]adminapi.Table{status.Tables, status.Others} {
 		for i := range tables {
@@ -205,13 +206,13 @@ func (n *Node) addStoredTables(status *adminapi.TableStatus, topic, user string,
 
 	ctx, cancel := context.WithTimeout(context.Background(), tableStoreTimeout)
 	defer cancel()
-	stored, err := n.tables.service.Load().Stored(ctx, user, topic, func(name string) bool { return enabled[name] == nil && visible(name) })
+	stored, err := b.tables.service.Load().Stored(ctx, user, topic, func(name string) bool { return enabled[name] == nil && visible(name) })
 	if err != nil {
 		status.StoreError = err.Error() // stored is partial, and is still used
 	}
 
 	for name, contents := range stored {
-		if config.TableRetention(n.topicSettings(n.Image(), name).TableRetentionMs) > 0 {
+		if config.TableRetention(b.topicSettings(b.Image(), name).TableRetentionMs) > 0 {
 			contents.Retention = true
 		}
 		if t := enabled[name]; t != nil {
@@ -221,8 +222,8 @@ func (n *Node) addStoredTables(status *adminapi.TableStatus, topic, user string,
 
 		t := unwrittenTable(name, adminapi.TableStopped, "")
 		t.TableContents = contents
-		if contents.ClusterID == n.clusterID {
-			t.TopicDeleted = n.Image().TopicByName(name) == nil
+		if contents.ClusterID == b.clusterID {
+			t.TopicDeleted = b.Image().TopicByName(name) == nil
 		} else {
 			t.Problem = adminapi.OtherClustersTable(name, contents.ClusterID)
 		}

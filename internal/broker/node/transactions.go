@@ -28,44 +28,44 @@ func transactionConfig(cfg *config.Static) txn.Config {
 
 // transactionPartitions returns the number of partitions that __transaction_state has or will
 // have.
-func (n *Node) transactionPartitions() int32 {
-	if t := n.publisher.Image().TopicByName(metadata.TransactionTopic); t != nil {
+func (b *brokerPart) transactionPartitions() int32 {
+	if t := b.publisher.Image().TopicByName(metadata.TransactionTopic); t != nil {
 		return int32(t.PartitionCount())
 	}
-	return int32(n.cfg.Int("transaction.state.log.num.partitions"))
+	return int32(b.cfg.Int("transaction.state.log.num.partitions"))
 }
 
 // buildTransactions creates the transaction coordinator and the transaction verifier.
-func (n *Node) buildTransactions() {
-	n.producerIDs = txn.NewProducerIDs(n.allocateProducerIDs)
-	n.txnSender = &txnSender{n: n, brokerConns: newBrokerConns(n, txnRequestTimeout)}
+func (b *brokerPart) buildTransactions() {
+	b.producerIDs = txn.NewProducerIDs(b.allocateProducerIDs)
+	b.txnSender = &txnSender{b: b, brokerConns: b.connectBrokers(txnRequestTimeout)}
 
-	n.transactions = txn.New(txn.Options{
-		Stored:     n.stored,
-		Runtime:    n.runtime,
-		Config:     transactionConfig(n.cfg),
-		Image:      n.publisher.Image,
-		Partitions: n.transactionPartitions,
-		IDs:        n.producerIDs,
-		Sender:     n.txnSender,
-		Log:        n.logger(logging.Txn),
+	b.transactions = txn.New(txn.Options{
+		Stored:     b.stored,
+		Runtime:    b.runtime,
+		Config:     transactionConfig(b.cfg),
+		Image:      b.publisher.Image,
+		Partitions: b.transactionPartitions,
+		IDs:        b.producerIDs,
+		Sender:     b.txnSender,
+		Log:        b.logger(logging.Txn),
 	})
 
-	n.orphans = txn.NewOrphans(txn.OrphanOptions{
-		Runtime:     n.runtime,
-		BrokerID:    n.cfg.NodeID(),
-		Coordinator: n.transactions,
-		Producers:   n.replicas.LeaderProducers,
-		Log:         n.logger(logging.Txn),
+	b.orphans = txn.NewOrphans(txn.OrphanOptions{
+		Runtime:     b.runtime,
+		BrokerID:    b.cfg.NodeID(),
+		Coordinator: b.transactions,
+		Producers:   b.replicas.LeaderProducers,
+		Log:         b.logger(logging.Txn),
 		Admin: func(broker int32, req *wire.AdminRequest) (*wire.DocumentResponse, error) {
 			resp := new(wire.DocumentResponse)
-			return resp, n.txnSender.send(broker, "restore", "", req, resp)
+			return resp, b.txnSender.send(broker, "restore", "", req, resp)
 		},
 	})
 
-	pause, timeout := verifyBackoff(n.cfg)
-	n.verifier = txn.NewVerifier(txn.VerifierOptions{
-		Runtime: n.runtime, Image: n.publisher.Image, Sender: n.txnSender, Pause: pause, GiveUpAfter: timeout,
+	pause, timeout := verifyBackoff(b.cfg)
+	b.verifier = txn.NewVerifier(txn.VerifierOptions{
+		Runtime: b.runtime, Image: b.publisher.Image, Sender: b.txnSender, Pause: pause, GiveUpAfter: timeout,
 	})
 }
 
@@ -74,14 +74,14 @@ const txnRequestTimeout = 5 * time.Second
 
 // txnSender implements txn.Sender.
 type txnSender struct {
-	n *Node
+	b *brokerPart
 	*brokerConns
 }
 
 // WriteTxnMarkers implements txn.Sender.
 func (s *txnSender) WriteTxnMarkers(broker, lane int32, req *wire.WriteTxnMarkersRequest) (*wire.WriteTxnMarkersResponse, error) {
-	if broker == s.n.cfg.NodeID() {
-		return s.n.api.WriteTxnMarkers(s.n.nowMs(), req), nil
+	if broker == s.b.cfg.NodeID() {
+		return s.b.api.WriteTxnMarkers(s.b.nowMs(), req), nil
 	}
 	resp := new(wire.WriteTxnMarkersResponse)
 	// The purpose is part of the client ID, by which the leader recognizes replaced connections.
@@ -90,8 +90,8 @@ func (s *txnSender) WriteTxnMarkers(broker, lane int32, req *wire.WriteTxnMarker
 
 // AddPartitionsToTxn implements txn.Sender.
 func (s *txnSender) AddPartitionsToTxn(broker int32, req *wire.AddPartitionsToTxnRequest) (*wire.AddPartitionsToTxnResponse, error) {
-	if broker == s.n.cfg.NodeID() {
-		return s.n.api.AddPartitionsForLeaders(req), nil
+	if broker == s.b.cfg.NodeID() {
+		return s.b.api.AddPartitionsForLeaders(req), nil
 	}
 	resp := new(wire.AddPartitionsToTxnResponse)
 	return resp, s.send(broker, "transactions", req.Transactions[0].TransactionalId, req, resp)
