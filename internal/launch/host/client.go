@@ -13,13 +13,15 @@ import (
 
 // configureClient sets h.Transport and h.Client for a standalone service. It does not connect to the brokers.
 func (h *Host) configureClient() error {
-	if h.Service.ClusterFlags != nil {
+	if h.Service.ConnectsItself {
 		return nil
 	}
 
 	seeds, protocol := h.Settings.seeds()
 	if len(seeds) == 0 {
-		return h.Service.ErrNoServers()
+		s := h.Service
+		alternatives := strings.TrimPrefix(s.ServersVariable+" or --bootstrap-server", " or ")
+		return fmt.Errorf("Set %s (%s) to brokers that use %ssecurity.protocol", s.ClientAlias+ServersKey, alternatives, s.clientPrefix())
 	}
 	probe, err := kgo.NewClient(kgo.SeedBrokers(seeds...))
 	if err != nil {

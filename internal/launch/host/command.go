@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -32,35 +31,58 @@ type Flag struct {
 // Repeatable is the Key of a flag that sets no setting. Its values go to Settings.Repeated, where they can contain commas.
 const Repeatable = ""
 
-// commandLine holds the parsed flags of a standalone service.
-type commandLine struct {
-	service *Service
-	// clusters has one element, unless the service has ClusterFlags. The first also holds the flags that apply to the whole service.
-	clusters []*clusterFlags
-	// isMisplaced is true if --override follows a second cluster, for which it might be meant.
-	isMisplaced bool
-}
+// Args holds the values of flags.
+type Args struct {
+	// Security comes from --command-config or --profile, and is nil without them.
+	Security config.Properties
 
-// clusterFlags holds the flags of one cluster.
-type clusterFlags struct {
-	// started is true after --bootstrap-server or one of the ClusterFlags, so that the next --bootstrap-server adds a cluster.
-	started bool
-	// security and servers come from --command-config or --profile. security is nil without them.
-	security config.Properties
-	servers  string
-
+	servers   string // from --command-config
 	overrides config.Properties
 	repeated  map[string][]string
+}
+
+// NewArgs returns the Args of an empty command line.
+func NewArgs() *Args { return &Args{overrides: config.Properties{}, repeated: map[string][]string{}} }
+
+// Parser collects the flags of a standalone service. The default is an Args, which takes all of them.
+type Parser interface {
+	// ArgsFor is called with the name of each flag on the command line, in order, and returns where its value goes.
+	ArgsFor(flag string) (*Args, error)
+	// Load returns Host.Settings, followed by Host.MoreSettings.
+	Load(s *Service, log *slog.Logger, file, variables config.Properties) ([]Settings, error)
+}
+
+// ArgsFor implements Parser.
+func (a *Args) ArgsFor(string) (*Args, error) { return a, nil }
+
+// Load implements Parser, and returns one element. Flags override --command-config and --profile, which override variables, which
+// override the file. The addresses in --command-config are only a fallback.
+func (a *Args) Load(s *Service, log *slog.Logger, file, variables config.Properties) ([]Settings, error) {
+	security := config.Properties{}
+	for key, value := range a.Security {
+		security[s.clientPrefix()+key] = value
+	}
+
+	// This is the last of the setting's names, so it also applies if the file has an empty value under another.
+	fallback := config.Properties{ClientPrefix + ServersKey: a.servers}
+	settings, err := s.Load(log, fallback, file, variables, security, a.overrides)
+	settings.Repeated = a.repeated
+	return []Settings{settings}, err
 }
 
 // Command completes cmd, which has its name and its help, so that it runs the standalone service until a stop signal. signals may be nil,
 // or contain a signal that arrived earlier.
 func (s *Service) Command(env *process.Env, signals chan os.Signal, cmd *cobra.Command) *cobra.Command {
-	line := &commandLine{service: s}
-	line.addCluster()
-	line.declare(cmd)
+	var parser Parser = NewArgs()
+	if s.NewParser != nil {
+		parser = s.NewParser()
+	}
+	s.declareFlags(cmd, parser)
 	if s.HasIdentity {
-		native.AddServiceProfile(env, cmd, func(security config.Properties) { line.last().security = security })
+		native.AddServiceProfile(env, cmd, func(security config.Properties) {
+			args, _ := parser.ArgsFor("profile") // cobra reports the conflicts of this flag
+			args.Security = security
+		})
 	}
 
 	cmd.Args = cobra.MaximumNArgs(1)
@@ -75,11 +97,11 @@ func (s *Service) Command(env *process.Env, signals chan os.Signal, cmd *cobra.C
 		stopsignal.Notify(signals)
 		defer signal.Stop(signals)
 
-		clusters, err := line.load(args, log)
+		settings, err := s.loadCommandLine(parser, args, log)
 		if err != nil {
 			return err
 		}
-		h, err := s.Standalone(log, clusters...)
+		h, err := s.Standalone(log, settings...)
 		if err != nil {
 			return err
 		}
@@ -91,41 +113,44 @@ func (s *Service) Command(env *process.Env, signals chan os.Signal, cmd *cobra.C
 	return native.Service(env, cmd)
 }
 
-func (c *commandLine) addCluster() {
-	c.clusters = append(c.clusters, &clusterFlags{overrides: config.Properties{}, repeated: map[string][]string{}})
-}
-
-// last returns the cluster that the next flag applies to.
-func (c *commandLine) last() *clusterFlags { return c.clusters[len(c.clusters)-1] }
-
-// declare adds the flags to cmd.
-func (c *commandLine) declare(cmd *cobra.Command) {
-	s, first, flags := c.service, c.clusters[0], cmd.Flags()
+// declareFlags adds the flags to cmd.
+func (s *Service) declareFlags(cmd *cobra.Command, parser Parser) {
+	flags := cmd.Flags()
 	flags.SortFlags = false
-
-	flags.FuncP("bootstrap-server", "b", "comma-separated `host:port` list of brokers", func(servers string) error {
-		if c.last().started && s.ClusterFlags != nil {
-			c.addCluster()
+	declare := func(name, shorthand, usage string, store func(*Args, string) error) {
+		set := func(value string) error {
+			args, err := parser.ArgsFor(name)
+			if err != nil {
+				return err
+			}
+			return store(args, value)
 		}
-		c.last().started = true
-		c.last().overrides[s.ClientAlias+ServersKey] = servers
+
+		if strings.Contains(usage, "`") {
+			flags.FuncP(name, shorthand, usage, set)
+			return
+		}
+		flags.BoolFunc(name, usage, func(value string) error {
+			_, err := strconv.ParseBool(value) // an empty value would silently select the default
+			return cmp.Or(err, set(value))
+		})
+	}
+
+	declare("bootstrap-server", "b", "comma-separated `host:port` list of brokers", func(args *Args, servers string) error {
+		args.overrides[s.ClientAlias+ServersKey] = servers
 		return nil
 	})
-	flags.Func("command-config", "client properties `file` with the security settings for the brokers", func(path string) (err error) {
-		cluster := c.last()
-		if cluster.security != nil && s.ClusterFlags != nil && !flags.Changed("profile") { // that conflict has its own error
-			return errors.New("the cluster already has a file; put each one after its --bootstrap-server")
-		}
-		cluster.security, cluster.servers, err = cmdline.ReadSecurity(path)
-		return err
-	})
-	flags.Func("override", "`property=value` that overrides the files; may be repeated", func(property string) error {
+	declare("command-config", "", "client properties `file` with the security settings for the brokers",
+		func(args *Args, path string) (err error) {
+			args.Security, args.servers, err = cmdline.ReadSecurity(path)
+			return err
+		})
+	declare("override", "", "`property=value` that overrides the files; may be repeated", func(args *Args, property string) error {
 		key, value, ok := strings.Cut(property, "=")
 		if !ok {
 			return errors.New("expected property=value")
 		}
-		c.isMisplaced = len(c.clusters) > 1 // load reports it, because the parser would print the value
-		first.overrides[key] = value
+		args.overrides[key] = value
 		return nil
 	})
 
@@ -133,84 +158,30 @@ func (c *commandLine) declare(cmd *cobra.Command) {
 		{"listener", ListenersKey, "`URL` to listen on, by default " + s.DefaultListener},
 		{"metrics-listener", MetricsKey, "`URL` at which Prometheus can scrape the metrics"},
 	}
-	for _, flag := range slices.Concat(common, s.Flags, s.ClusterFlags) {
-		set := func(value string) (err error) {
-			cluster := first
-			if slices.Contains(s.ClusterFlags, flag) {
-				cluster = c.last()
-				cluster.started = true
-			}
-
+	for _, flag := range append(common, s.Flags...) {
+		declare(flag.Name, "", strings.TrimSuffix(flag.Usage+" ("+flag.Key+")", " ()"), func(args *Args, value string) (err error) {
 			if flag.Key == Repeatable {
-				cluster.repeated[flag.Name] = append(cluster.repeated[flag.Name], value)
+				args.repeated[flag.Name] = append(args.repeated[flag.Name], value)
 			} else {
-				cluster.overrides[flag.Key], err = config.ExpandUnits(flag.Key, value)
+				args.overrides[flag.Key], err = config.ExpandUnits(flag.Key, value)
 			}
 			return err
-		}
-
-		usage := strings.TrimSuffix(flag.Usage+" ("+flag.Key+")", " ()")
-		if strings.Contains(usage, "`") {
-			flags.Func(flag.Name, usage, set)
-		} else {
-			flags.BoolFunc(flag.Name, usage, func(value string) error {
-				_, err := strconv.ParseBool(value) // an empty value would silently select the default
-				return cmp.Or(err, set(value))
-			})
-		}
+		})
 	}
 }
 
-// load returns the settings of each cluster. args holds the path of the properties file, if there is one.
-//
-// Flags override --command-config and --profile, which override variables, which override the file. The addresses in --command-config are
-// only a fallback. The file and the variables apply to the first cluster, so that no other receives its credentials.
-func (c *commandLine) load(args []string, log *slog.Logger) (clusters []Settings, err error) {
-	if c.isMisplaced {
-		return nil, errors.New("--override applies to the service and its first cluster, so put it before the second --bootstrap-server")
-	}
-
-	s := c.service
+// loadCommandLine combines the parsed flags with the variables and the properties file, whose path is in operands if there is one.
+func (s *Service) loadCommandLine(parser Parser, operands []string, log *slog.Logger) (_ []Settings, err error) {
 	var file, variables config.Properties
-	if len(args) > 0 {
-		if file, err = ReadProperties(args[0]); err != nil {
+	if len(operands) > 0 {
+		if file, err = ReadProperties(operands[0]); err != nil {
 			return nil, err
 		}
 	}
 	if s.Variables != nil {
 		variables = s.Variables()
 	}
-
-	for _, cluster := range c.clusters {
-		security := config.Properties{}
-		for key, value := range cluster.security {
-			security[s.clientPrefix()+key] = value
-		}
-
-		// This is the last of the setting's names, so it also applies if the file has an empty value under another.
-		fallback := config.Properties{ClientPrefix + ServersKey: cluster.servers}
-		settings, err := s.Load(log, fallback, file, variables, security, cluster.overrides)
-		if err != nil {
-			return nil, err
-		}
-		if (cluster.started || cluster.security != nil) && settings.String(ServersKey) == "" {
-			return nil, s.ErrNoServers()
-		}
-
-		settings.Repeated = cluster.repeated
-		clusters = append(clusters, settings)
-		file, variables = nil, nil
-	}
-	return clusters, nil
-}
-
-// ErrNoServers returns the error for a cluster without a usable address.
-func (s *Service) ErrNoServers() error {
-	alternatives := strings.TrimPrefix(s.ServersVariable+" or --bootstrap-server", " or ")
-	if s.ClusterFlags != nil {
-		alternatives += ", which a cluster's other options must follow"
-	}
-	return fmt.Errorf("Set %s (%s) to brokers that use %ssecurity.protocol", s.ClientAlias+ServersKey, alternatives, s.clientPrefix())
+	return parser.Load(s, log, file, variables)
 }
 
 // ReadProperties reads the properties file of a broker or a service.

@@ -21,8 +21,8 @@ import (
 type Host struct {
 	Service  *Service
 	Settings Settings
-	// MoreClusters holds the settings of the clusters after the first, for a service with ClusterFlags.
-	MoreClusters []Settings
+	// MoreSettings holds what the service's own Parser has loaded besides Settings.
+	MoreSettings []Settings
 	// Broker is the node that the service runs in, or nil if the service is standalone.
 	Broker *Broker
 
@@ -52,9 +52,9 @@ type Host struct {
 	closers []func()
 }
 
-// Standalone starts the service on its own, with the settings that Load has returned for each cluster. The caller must close the result.
-func (s *Service) Standalone(log *slog.Logger, clusters ...Settings) (*Host, error) {
-	h := &Host{Service: s, Settings: clusters[0], MoreClusters: clusters[1:], Log: log, Metrics: &metrics.Service{}}
+// Standalone starts the service on its own, with the settings that Load or a Parser has returned. The caller must close the result.
+func (s *Service) Standalone(log *slog.Logger, settings ...Settings) (*Host, error) {
+	h := &Host{Service: s, Settings: settings[0], MoreSettings: settings[1:], Log: log, Metrics: &metrics.Service{}}
 
 	start := func() error { return s.Start(h) }
 	for _, step := range []func() error{h.parseListeners, h.loadTLS, h.configureClient, h.openAuditLog, start} {

@@ -40,6 +40,8 @@ type Service struct {
 	Variables func() config.Properties
 	// HasIdentity is false for a service that connects only as its callers. It then has no --profile, and rejects credentials.
 	HasIdentity bool
+	// ConnectsItself means that the standalone service makes its own clients, so its Host has neither Client nor Transport.
+	ConnectsItself bool
 	// ClientAlias, if set, is a second prefix for bootstrap.servers and the client.* settings, which takes precedence.
 	ClientAlias string
 	// Unknown refines the rule for unknown settings.
@@ -58,9 +60,8 @@ type Service struct {
 
 	// Flags are the service's own flags.
 	Flags []Flag
-	// ClusterFlags apply to the preceding --bootstrap-server, which can then be repeated. A service that has them connects to its clusters
-	// itself, so its Host has no Client.
-	ClusterFlags []Flag
+	// NewParser, if set, returns the Parser for one command line.
+	NewParser func() Parser
 	// ServersVariable sets bootstrap.servers in the container image, if that can run the service.
 	ServersVariable string
 	// ReadyText precedes the message that the standalone service is available.

@@ -60,6 +60,7 @@ func Console() *host.Service {
 	return &host.Service{
 		Name: "console", Start: startConsole, Check: checkConsole, Defs: consoleDefs, Variables: consoleVariables, HasIdentity: true,
 		ListenerKey: ConsoleKey, DefaultListener: "http://localhost:8080", HasBasePath: true, RunsOnControllers: true,
+		NewParser: newClusterParser, ConnectsItself: true,
 
 		Unknown: host.UnknownSettings{
 			Reject:         `(^|[._-])read|readonly|oidc|allowed|dynamic|rbac|mask`,
@@ -67,17 +68,7 @@ func Console() *host.Service {
 			LoginAdvice:    "The settings for the brokers are client.*, and users.file requires a login",
 		},
 
-		ClusterFlags: []host.Flag{
-			flag("property", host.Repeatable, "client property of the preceding cluster, as `key=value`"),
-			flag("name", "cluster.name", "display `name` of the preceding cluster"),
-			flag("connect", host.Repeatable, "Kafka Connect `URL` of the preceding cluster, or name=URL"),
-			flag("schema-registry", consoleRegistryKey, "registry `URL` of the preceding cluster, with any credentials"),
-			flag("schema-registry-public-url", publicRegistryKey, "`URL` at which users reach the preceding cluster's registry"),
-			flag("protobuf-type", host.Repeatable, "type of the preceding cluster's values that have no schema ID, as `TOPIC=MESSAGE:PATH`"),
-			flag("history-config", historyKey, "client properties `file` with which the preceding cluster's history is collected"),
-		},
-
-		Flags: []host.Flag{
+		Flags: append([]host.Flag{
 			flag("schema-registry-login", sendLoginKey, "send each user's own password or token to the schema registry"),
 			flag("schema-registry-ca-file", "schema.registry.ssl.truststore.location", "PEM `file` to trust for --schema-registry"),
 			flag("certificate", "ssl.keystore.location", "PEM `file` with the key and certificate of an https listener"),
@@ -98,7 +89,7 @@ func Console() *host.Service {
 			flag("oidc-user-claim", userClaimKey, "`claim` that the brokers use as the user name, by default sub"),
 			flag("oidc-ca-file", "console.oidc.ca.file", "PEM `file` with the certificates to trust for the identity provider"),
 			flag("oidc-required", "console.oidc.required", "do not accept passwords"),
-		},
+		}, clusterFlags()...),
 	}
 }
 

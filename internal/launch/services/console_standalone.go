@@ -101,7 +101,7 @@ func addConfiguredClusters(h *host.Host, opts *console.Options) error {
 	settings := h.Settings
 	hasOwnCluster := settings.String(host.ServersKey) != "" || len(clientSecurity(settings)) > 0
 	if hasOwnCluster {
-		for _, own := range append([]host.Settings{settings}, h.MoreClusters...) {
+		for _, own := range append([]host.Settings{settings}, h.MoreSettings...) {
 			cluster, err := configuredCluster(h, own)
 			if err != nil {
 				return err
@@ -145,7 +145,7 @@ func clientSecurity(settings host.Settings) config.Properties {
 func configuredCluster(h *host.Host, settings host.Settings) (cluster console.ClusterOptions, _ error) {
 	servers := console.SplitServers(settings.String(host.ServersKey))
 	if len(servers) == 0 {
-		return cluster, h.Service.ErrNoServers()
+		return cluster, errNoServers
 	}
 	cluster = console.ClusterOptions{
 		Name:       cmp.Or(settings.String("cluster.name"), servers[0]),

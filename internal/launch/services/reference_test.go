@@ -107,7 +107,7 @@ func flagsOfSetting(service *host.Service, names []string) (found []string) {
 		{Name: "metrics-listener", Key: host.MetricsKey},
 	}
 	prefix, isFamily := strings.CutSuffix(names[0], "*")
-	for _, option := range slices.Concat(common, service.Flags, service.ClusterFlags) {
+	for _, option := range slices.Concat(common, service.Flags) {
 		if slices.Contains(names, option.Key) {
 			found = append(found, "`--"+option.Name+"`")
 		} else if isFamily && strings.HasPrefix(option.Key, prefix) {
@@ -151,7 +151,7 @@ func validValuesOf(service *host.Service, def config.Def) string {
 func repeatableFlagTable(service *host.Service) string {
 	var b strings.Builder
 	b.WriteString("| Flag | Description |\n|---|---|\n")
-	for _, option := range slices.Concat(service.ClusterFlags, service.Flags) {
+	for _, option := range service.Flags {
 		if option.Key == host.Repeatable {
 			usage := strings.TrimSuffix(strings.ReplaceAll(option.Usage, "`", ""), "; may be repeated")
 			fmt.Fprintf(&b, "| `--%s` | %s%s. |\n", option.Name, strings.ToUpper(usage[:1]), escapeMarkdown(usage[1:]))

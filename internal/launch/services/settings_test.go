@@ -265,7 +265,7 @@ func TestUnresolvedPlaceholderIsReported(t *testing.T) {
 func TestEveryFlagSetsADeclaredSetting(t *testing.T) {
 	forEachService(t, "flags", func(t *testing.T, service *host.Service) {
 		defs := service.AllDefs()
-		for _, flag := range slices.Concat(service.Flags, service.ClusterFlags) {
+		for _, flag := range service.Flags {
 			declares := func(def config.Def) bool { return def.Name == flag.Key || slices.Contains(def.Synonyms, flag.Key) }
 			if flag.Key != host.Repeatable && !slices.ContainsFunc(defs, declares) {
 				t.Errorf("--%s sets %s, which is not declared", flag.Name, flag.Key)
