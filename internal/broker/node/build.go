@@ -69,7 +69,7 @@ func (n *Node) buildAPI() {
 	opts := api.Options{
 		BrokerID:  n.cfg.NodeID(),
 		ClusterID: n.clusterID,
-		Image:     n.publisher.Image,
+		Image:     n.Image,
 		Dial:      n.opts.Dial,
 
 		GroupProtocols: n.cfg.List("group.coordinator.rebalance.protocols"),
@@ -124,7 +124,7 @@ func (n *Node) serverConfig() server.Config {
 		Now:             n.opts.Clock.Now,
 		MaxRequestBytes: maxRequestBytes(n.cfg, fair.HeapTarget()),
 		Accounts:        n.accounts,
-		MaxIdle:         time.Duration(n.cfg.Long("connections.max.idle.ms")) * time.Millisecond,
+		MaxIdle:         millis(n.cfg, "connections.max.idle.ms"),
 		Log:             n.logger(logging.Server),
 		Refused:         n.api.ConnectionRefused,
 	}

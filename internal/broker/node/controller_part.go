@@ -108,9 +108,7 @@ func (c *controllerPart) Resign() { c.machine.Resign() }
 func (c *controllerPart) becameActive() {
 	c.heartbeatNow() // the local broker may be waiting for a controller to register with
 	c.balancer.Activate()
-	c.probes.BeginAll(c.publisher.Image(), c.cfg.NodeID(), func(brokerID int32, brokerEpoch int64) {
-		c.machine.BrokerConnectionLost(brokerID, brokerEpoch)
-	})
+	c.probes.BeginAll(c.Image(), c.cfg.NodeID(), c.machine.BrokerConnectionLost)
 }
 
 // restartIfRemoved is called for every image on a quorum member. If this controller has been removed, it restarts as an

@@ -28,7 +28,7 @@ var errAwaitsMirror = wire.Errorf(wire.LeaderNotAvailable, "a mirror copies it o
 
 // Topic implements share.DeadLetterWriter. resources.Admin.DeadLetterWarning checks the same conditions for clients.
 func (d deadLetters) Topic(group string) (share.DeadLetterTopic, error) {
-	image := d.b.publisher.Image()
+	image := d.b.Image()
 	broker, configs := d.b.effectiveIn(image), image.Config(metadata.GroupResource, group)
 	prefix, _ := broker.Lookup(deadLetterPrefixKey)
 	copies, _, _ := broker.GroupValue(config.DeadLetterCopyKey, configs)

@@ -19,7 +19,7 @@ type deadLetters struct{ b *brokerPart }
 
 // Write implements share.DeadLetterWriter.
 func (d deadLetters) Write(name, source string, sourcePartition int32, batch []byte) error {
-	image := d.b.publisher.Image()
+	image := d.b.Image()
 	topic := image.TopicByName(name)
 	if topic == nil {
 		return cmp.Or(d.create(image, name, source), error(wire.LeaderNotAvailable)) // a new topic will have a leader shortly
@@ -101,7 +101,7 @@ func (d deadLetters) create(image *metadata.Image, name, source string) error {
 // remindLeaders implements share.Options.Remind. It gives up at the first failure, because reminders are repeated in another order.
 func (b *brokerPart) remindLeaders(all []share.Unfinished) {
 	for _, u := range all {
-		topic := b.publisher.Image().TopicByID(u.Topic)
+		topic := b.Image().TopicByID(u.Topic)
 		if topic == nil || topic.Partition(u.Partition) == nil {
 			continue
 		}

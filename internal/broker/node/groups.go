@@ -1,7 +1,6 @@
 package node
 
 import (
-	"strconv"
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/base/logging"
@@ -22,13 +21,13 @@ func (b *brokerPart) buildGroups() {
 		Runtime: b.runtime,
 		Config:  groupConfig(b.cfg),
 		Topics: func() group.Topics {
-			return group.TopicsOf(b.publisher.Image())
+			return group.TopicsOf(b.Image())
 		},
 		ConsumerGroup:   b.consumerGroupConfig,
 		ShareGroup:      b.shareGroupConfig,
 		ShareStates:     b.sharePersister,
 		ListOffsets:     b.listOffsets,
-		Partitions:      b.offsetsPartitions,
+		Partitions:      b.partitionsOf(metadata.OffsetsTopic, "offsets.topic.num.partitions"),
 		MaxMessageBytes: b.offsetsMaxMessageBytes,
 		NewUUID:         bootstrap.NewUUID,
 		Log:             b.logger(logging.Group),
@@ -91,7 +90,7 @@ func (b *brokerPart) shareGroupConfig(id string) group.ConsumerGroupConfig {
 // modernGroupConfig returns the settings of a consumer or share group. It caches the defaults, because it is called for
 // every heartbeat and few groups have overrides.
 func (b *brokerPart) modernGroupConfig(kind, id string) group.ConsumerGroupConfig {
-	configs, effective := b.publisher.Image().Config(metadata.GroupResource, id), b.effective.Load()
+	configs, effective := b.Image().Config(metadata.GroupResource, id), b.effective.Load()
 	if len(configs) > 0 {
 		return resolveGroupConfig(effective, kind, configs)
 	}
@@ -119,11 +118,7 @@ type groupDefaults struct {
 func resolveGroupConfig(effective *config.Effective, kind string, configs map[string]string) group.ConsumerGroupConfig {
 	value := func(name string) int32 {
 		text, _, _ := effective.GroupValue(name, configs)
-		ms, err := strconv.ParseInt(text, 10, 32)
-		if err != nil {
-			panic("BUG: " + name + " is not a number: " + text)
-		}
-		return int32(ms)
+		return int32(validatedInt(name, text))
 	}
 
 	return group.ConsumerGroupConfig{
@@ -138,12 +133,14 @@ func offsetsCodec(cfg *config.Static) batch.Codec {
 	return batch.Codec(cfg.Int("offsets.topic.compression.codec"))
 }
 
-// offsetsPartitions returns the number of partitions that __consumer_offsets has or will have.
-func (b *brokerPart) offsetsPartitions() int32 {
-	if t := b.publisher.Image().TopicByName(metadata.OffsetsTopic); t != nil {
-		return int32(t.PartitionCount())
+// partitionsOf returns a function for the number of partitions that a coordinator's topic has, or will have according to key.
+func (b *brokerPart) partitionsOf(topic, key string) func() int32 {
+	return func() int32 {
+		if t := b.Image().TopicByName(topic); t != nil {
+			return int32(t.PartitionCount())
+		}
+		return int32(b.cfg.Int(key))
 	}
-	return int32(b.cfg.Int("offsets.topic.num.partitions"))
 }
 
 // coordinator is notified about the partitions of its topic that this broker leads.
@@ -239,11 +236,7 @@ func shardLogOptions(cfg *config.Static, topic string) replica.ShardLogOptions {
 // cachedBufferBytes returns the value of a coordinator's cached.buffer.max.bytes key.
 func cachedBufferBytes(e *config.Effective, name string) int64 {
 	text, _ := e.Lookup(name)
-	bytes, err := strconv.ParseInt(text, 10, 64)
-	if err != nil {
-		panic("BUG: " + name + " is not a number: " + text)
-	}
-	return bytes
+	return validatedInt(name, text)
 }
 
 // The keys that cachedBufferBytes reads.

@@ -39,7 +39,7 @@ func (n *Node) lagExport() (export adminapi.LagExport) {
 
 // Health evaluates the health model on this node's view of the cluster. It sends no requests.
 func (n *Node) Health() health.Report {
-	now, image := time.Now(), n.publisher.Image()
+	now, image := time.Now(), n.Image()
 	var brokers health.Brokers
 	for b := range image.Brokers() {
 		brokers.List = append(brokers.List, health.Broker{ID: b.ID, Fenced: b.Fenced, Responds: b.ID == n.cfg.NodeID()})

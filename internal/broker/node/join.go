@@ -64,7 +64,7 @@ func (b *brokerPart) buildRegistrar(advertised []metadata.Endpoint) {
 	b.registrar = membership.NewRegistrar(membership.RegistrarOptions{
 		Log:          b.log,
 		Channel:      b.channel,
-		Image:        b.publisher.Image,
+		Image:        b.Image,
 		Request:      b.registration(),
 		OfflineDirs:  b.offlineDirs,
 		CordonedDirs: b.cordonedDirs,
@@ -73,7 +73,7 @@ func (b *brokerPart) buildRegistrar(advertised []metadata.Endpoint) {
 		RegisteredAs: b.saveRegistration,
 		Interval:     b.durationOr("broker.heartbeat.interval.ms", heartbeatMs),
 		Session:      b.durationOr("broker.session.timeout.ms", sessionMs),
-		ReportLimit:  time.Duration(b.cfg.Long("log.dir.failure.timeout.ms")) * time.Millisecond,
+		ReportLimit:  millis(b.cfg, "log.dir.failure.timeout.ms"),
 	})
 
 	if !b.isController() {
@@ -139,15 +139,6 @@ func (b *brokerPart) waitsForQuorum() bool {
 		return false
 	}
 	return b.metadataLog.Status().LeaderID < 0 && b.bootstrapOptions().Contact().Reached
-}
-
-// durationOr returns the value of a key in milliseconds if it is set, and defaultMs if not.
-func (n *Node) durationOr(key string, defaultMs int64) time.Duration {
-	ms := defaultMs
-	if n.cfg.IsSet(key) {
-		ms = n.cfg.Long(key)
-	}
-	return time.Duration(ms) * time.Millisecond
 }
 
 // heartbeatNow triggers an immediate heartbeat.

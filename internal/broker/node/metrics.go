@@ -116,13 +116,13 @@ func (n *Node) Unhealthy() string {
 
 // Unready returns the reason why the node cannot serve clients, or "" if it is ready.
 func (n *Node) Unready() string {
-	broker := n.publisher.Image().Broker(n.cfg.NodeID())
+	broker := n.Image().Broker(n.cfg.NodeID())
 
 	switch {
 	case n.Unhealthy() != "":
 		return n.Unhealthy()
 	case n.broker == nil:
-		if id, _ := n.metadataLog.Leader(); id < 0 {
+		if n.ActiveController() < 0 {
 			return "the quorum has no active controller"
 		}
 		return ""

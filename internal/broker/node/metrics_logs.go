@@ -8,7 +8,7 @@ import (
 
 // ledPartitions returns the partitions that this broker leads.
 func (n *Node) ledPartitions() iter.Seq[metrics.LedPartition] {
-	image, self := n.publisher.Image(), n.cfg.NodeID()
+	image, self := n.Image(), n.cfg.NodeID()
 	return func(yield func(metrics.LedPartition) bool) {
 		for t := range image.Topics() {
 			minISR := -1 // looked up lazily, once per topic

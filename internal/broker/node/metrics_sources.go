@@ -43,7 +43,7 @@ func (n *Node) connectMetrics() {
 }
 
 func (n *Node) controllerCounts() metrics.ControllerCounts {
-	image := n.publisher.Image()
+	image := n.Image()
 	status := n.metadataLog.Status()
 	counts := metrics.ControllerCounts{
 		Active:              status.LeaderID == n.cfg.NodeID(),
@@ -112,7 +112,7 @@ func (n *Node) ignoresStaticVoters(s quorum.Status) bool {
 
 // replicaCounts counts the partitions of this broker in the metadata.
 func (n *Node) replicaCounts() metrics.ReplicaCounts {
-	image, self := n.publisher.Image(), n.cfg.NodeID()
+	image, self := n.Image(), n.cfg.NodeID()
 	counts := metrics.ReplicaCounts{LateTransaction: n.dirs.LateTransactions()}
 	if b := n.broker; b != nil {
 		counts.FetchSessions = b.replicas.Sessions().Len()

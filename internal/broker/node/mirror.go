@@ -64,7 +64,7 @@ func (b *brokerPart) buildMirrors() {
 		TopicDefaults: func(image *metadata.Image) map[string]string {
 			return config.MirroredDefaults(b.effectiveIn(image).Lookup)
 		},
-		CreateDeadLetterTopic: func(name string) error { return deadLetters{b}.create(b.publisher.Image(), name, "") },
+		CreateDeadLetterTopic: func(name string) error { return deadLetters{b}.create(b.Image(), name, "") },
 		CreateCoordinatorTopic: func(name string) error { // as a side effect of the first lookup
 			req := &wire.FindCoordinatorRequest{CoordinatorKeys: []string{"mirror"}}
 			if name == metadata.ShareStateTopic {
@@ -80,11 +80,4 @@ func (b *brokerPart) buildMirrors() {
 			return err
 		},
 	})
-}
-
-// interruptMirrors makes mirrors end their work, and the commands that wait for them return.
-func (b *brokerPart) interruptMirrors() {
-	b.mirrors.Stop()
-	b.mirrorPeers.reports.close()
-	b.mirrorPeers.slow.close()
 }

@@ -42,7 +42,7 @@ func (b *brokerPart) moveReplica(topic string, partition int32, dir string) erro
 
 // replicaMoved reports a replica's new directory to the controller (KIP-858). The first image checks all assignments.
 func (b *brokerPart) replicaMoved(tp commitlog.TopicPartition) {
-	if t := b.publisher.Image().TopicByName(tp.Topic); t != nil {
+	if t := b.Image().TopicByName(tp.Topic); t != nil {
 		b.assigner.Check(t, tp.Partition)
 	}
 }

@@ -21,7 +21,7 @@ func (b *brokerPart) offlineDirs() []wire.UUID {
 // cordonedDirs returns the data directories that accept no new replicas, for heartbeats. It
 // returns nil until this broker has seen its configuration.
 func (b *brokerPart) cordonedDirs() []wire.UUID {
-	if b.publisher.Image().EndOffset() == 0 {
+	if b.Image().EndOffset() == 0 {
 		return nil
 	}
 

@@ -9,7 +9,7 @@ import (
 // allocateProducerIDs requests a block of producer IDs from the controller (KIP-730).
 func (b *brokerPart) allocateProducerIDs() (txn.Block, error) {
 	id := b.cfg.NodeID()
-	registered := b.publisher.Image().Broker(id)
+	registered := b.Image().Broker(id)
 	if registered == nil {
 		return txn.Block{}, wire.BrokerIdNotRegistered
 	}

@@ -29,7 +29,7 @@ func quorumOptions(cfg *config.Static) quorum.Options {
 		"controller.quorum.election.backoff.max.ms": &opts.ElectionBackoff,
 	} {
 		if cfg.IsSet(key) {
-			*field = time.Duration(cfg.Long(key)) * time.Millisecond
+			*field = millis(cfg, key)
 		}
 	}
 

@@ -67,7 +67,7 @@ func (l leaderConn) OffsetForLeaderEpoch(req *wire.OffsetForLeaderEpochRequest, 
 // connectLeader is replica.Options.Connect. The address is looked up in the newest image for
 // each connection.
 func (n *Node) connectLeader(brokerID int32) replica.Leader {
-	opts := n.peerOptions("fetcher", time.Duration(n.cfg.Long("replica.socket.timeout.ms"))*time.Millisecond)
+	opts := n.peerOptions("fetcher", millis(n.cfg, "replica.socket.timeout.ms"))
 	dial := n.opts.Dial
 	opts.MaxResponseBytes = n.cfg.Int("socket.request.max.bytes")
 	opts.Repeatable = true
@@ -83,7 +83,7 @@ func (n *Node) connectLeader(brokerID int32) replica.Leader {
 
 // brokerAddress returns the address of a broker's inter-broker listener.
 func (n *Node) brokerAddress(id int32) (string, bool) {
-	b := n.publisher.Image().Broker(id)
+	b := n.Image().Broker(id)
 	if b == nil {
 		return "", false
 	}
@@ -95,7 +95,7 @@ func (n *Node) brokerAddress(id int32) (string, bool) {
 // may contain it before the response to the registration arrives.
 func (b *brokerPart) brokerEpoch() int64 {
 	epoch := b.registrar.Epoch.Load()
-	if image := b.publisher.Image(); epoch < 0 && b.registrar.Registered(image) {
+	if image := b.Image(); epoch < 0 && b.registrar.Registered(image) {
 		return image.Broker(b.cfg.NodeID()).Epoch
 	}
 	return epoch
@@ -103,16 +103,15 @@ func (b *brokerPart) brokerEpoch() int64 {
 
 // replicationConfig returns the replication settings.
 func replicationConfig(cfg *config.Static) replica.ReplicationConfig {
-	ms := func(key string) time.Duration { return time.Duration(cfg.Long(key)) * time.Millisecond }
 	return replica.ReplicationConfig{
 		ThrottleWindow:   quotaWindow(cfg, "replication.quota.window"),
 		Fetchers:         cfg.Int("num.replica.fetchers"),
 		FetchMaxBytes:    int32(cfg.Int("replica.fetch.max.bytes")),
 		FetchMinBytes:    int32(cfg.Int("replica.fetch.min.bytes")),
 		ResponseMaxBytes: int32(cfg.Int("replica.fetch.response.max.bytes")),
-		WaitMax:          ms("replica.fetch.wait.max.ms"),
-		BackoffMax:       ms("replica.fetch.backoff.ms"),
-		LagTimeMax:       ms("replica.lag.time.max.ms"),
+		WaitMax:          millis(cfg, "replica.fetch.wait.max.ms"),
+		BackoffMax:       millis(cfg, "replica.fetch.backoff.ms"),
+		LagTimeMax:       millis(cfg, "replica.lag.time.max.ms"),
 		RackAware:        cfg.String("replica.selector.class") == rackAwareSelector,
 	}
 }

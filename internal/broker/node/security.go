@@ -2,7 +2,6 @@ package node
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/broker/api"
@@ -19,7 +18,7 @@ func (n *Node) openSecurity() (err error) {
 
 // hasScramCredential reports whether the metadata has a user's credential for a mechanism.
 func (n *Node) hasScramCredential(mechanism int8, user string) bool {
-	return n.publisher.Image().ScramCredential(metadata.ScramKey{User: user, Mechanism: mechanism}) != nil
+	return n.Image().ScramCredential(metadata.ScramKey{User: user, Mechanism: mechanism}) != nil
 }
 
 // disconnectDeletedUsers is a publisher step. It precedes those that can wait for a disk.
@@ -54,11 +53,11 @@ func (n *Node) openAudit() error {
 func (n *Node) apiLogins() *api.Logins {
 	return &api.Logins{
 		Of:           n.security.Logins,
-		Image:        n.publisher.Image,
+		Image:        n.Image,
 		Log:          n.logger(logging.Server),
 		Audit:        n.logger(logging.Authorizer),
 		Events:       n.audit.Logger(),
-		FailureDelay: time.Duration(n.cfg.Int("connection.failed.authentication.delay.ms")) * time.Millisecond,
+		FailureDelay: millis(n.cfg, "connection.failed.authentication.delay.ms"),
 		Metrics:      &n.metrics.Server,
 		TokenSecret:  n.cfg.String("delegation.token.secret.key"),
 	}

@@ -100,6 +100,15 @@ func throttledRate(cfg *config.Effective, key string) int64 {
 	return math.MaxInt64
 }
 
+// validatedInt parses the value of a config that package config has already validated.
+func validatedInt(name, text string) int64 {
+	value, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		panic("BUG: " + name + " is not a number: " + text)
+	}
+	return value
+}
+
 // brokerConfigs caches the effective configuration for the stored dynamic configs, because it
 // is needed for every topic of every image.
 type brokerConfigs struct {
@@ -235,12 +244,12 @@ func (n *Node) minISR(image *metadata.Image, topic string) int {
 
 // offsetsMaxMessageBytes returns the maximum batch size of __consumer_offsets.
 func (b *brokerPart) offsetsMaxMessageBytes() int {
-	return int(b.topicSettings(b.publisher.Image(), metadata.OffsetsTopic).MaxMessageBytes)
+	return int(b.topicSettings(b.Image(), metadata.OffsetsTopic).MaxMessageBytes)
 }
 
 // watermark returns a partition's current high watermark.
 func (b *brokerPart) watermark(tp commitlog.TopicPartition) (int64, bool) {
-	p, err := b.replicas.Find(b.publisher.Image(), tp.Topic, tp.Partition)
+	p, err := b.replicas.Find(b.Image(), tp.Topic, tp.Partition)
 	if err != nil || p.Log() == nil { // the replica has failed to open its log
 		return 0, false
 	}

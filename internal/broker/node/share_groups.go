@@ -21,21 +21,14 @@ func shareConfig(cfg *config.Static) share.Config {
 	}
 }
 
-// sharePartitions returns the number of partitions that __share_group_state has or will have.
-func (b *brokerPart) sharePartitions() int32 {
-	if t := b.publisher.Image().TopicByName(metadata.ShareStateTopic); t != nil {
-		return int32(t.PartitionCount())
-	}
-	return int32(b.cfg.Int("share.coordinator.state.topic.num.partitions"))
-}
-
 // buildShareGroups creates the share coordinator and the persister, which sends requests to the share coordinators of
 // all brokers.
 func (b *brokerPart) buildShareGroups() {
 	b.shareCoordinator = share.New(share.Options{
-		Runtime: b.runtime, Config: shareConfig(b.cfg), Partitions: b.sharePartitions, Log: b.logger(logging.Share),
+		Runtime: b.runtime, Config: shareConfig(b.cfg), Log: b.logger(logging.Share),
+		Partitions: b.partitionsOf(metadata.ShareStateTopic, "share.coordinator.state.topic.num.partitions"),
 		Exists: func(topic wire.UUID, partition int32) bool {
-			t := b.publisher.Image().TopicByID(topic)
+			t := b.Image().TopicByID(topic)
 			return t != nil && t.Partition(partition) != nil
 		},
 		Remind: func(all []share.Unfinished) { go b.remindLeaders(all) },
@@ -43,7 +36,7 @@ func (b *brokerPart) buildShareGroups() {
 
 	b.shareSender = &shareSender{b: b, brokerConns: b.connectBrokers(shareRequestTimeout)}
 	b.sharePersister = share.NewPersister(share.PersisterOptions{
-		Runtime: b.runtime, Image: b.publisher.Image, Sender: b.shareSender, RetryTimeout: shareRequestTimeout,
+		Runtime: b.runtime, Image: b.Image, Sender: b.shareSender, RetryTimeout: shareRequestTimeout,
 	})
 }
 
@@ -64,7 +57,7 @@ func (s *shareSender) statePartition(group string, topic wire.UUID, partition in
 
 // listOffsets sends a ListOffsets request to the leaders of its partitions and merges the responses.
 func (b *brokerPart) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
-	image := b.publisher.Image()
+	image := b.Image()
 	resp := &wire.ListOffsetsResponse{}
 	addUnavailable := func(topic string, partition int32) {
 		row := wire.ListOffsetsResponseListOffsetsPartitionResponse{}

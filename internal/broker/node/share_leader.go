@@ -2,7 +2,6 @@ package node
 
 import (
 	"slices"
-	"strconv"
 
 	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/broker/memory"
@@ -19,7 +18,7 @@ func (b *brokerPart) buildShareLeader() {
 	b.shares = share.NewLeader(share.LeaderOptions{
 		Runtime: b.runtime,
 		Find: func(topic wire.UUID, partition int32) (share.Source, error) {
-			p, err := b.replicas.FindByID(b.publisher.Image(), topic, partition)
+			p, err := b.replicas.FindByID(b.Image(), topic, partition)
 			if err != nil {
 				return nil, err
 			}
@@ -49,7 +48,7 @@ func (b *brokerPart) reconfigureShares(_ *metadata.Image, d *metadata.Delta) {
 // queueProblems returns the problems of share groups in the partitions that this broker leads, sorted.
 func (b *brokerPart) queueProblems() []health.QueueProblem {
 	all := b.shares.Problems(func(topic string) int64 {
-		if settings := b.topicSettings(b.publisher.Image(), topic); settings.Delete {
+		if settings := b.topicSettings(b.Image(), topic); settings.Delete {
 			return settings.RetentionMs
 		}
 		return -1 // the topic does not delete records by age
@@ -66,19 +65,13 @@ func (b *brokerPart) queueProblems() []health.QueueProblem {
 
 // sharedRecordsConfig returns the record delivery settings of a share group.
 func (b *brokerPart) sharedRecordsConfig(id string) share.GroupConfig {
-	image, effective := b.publisher.Image(), b.effective.Load()
+	image, effective := b.Image(), b.effective.Load()
 	configs := image.Config(metadata.GroupResource, id)
 	text := func(name string) string {
 		value, _, _ := effective.GroupValue(name, configs)
 		return value
 	}
-	number := func(name string) int64 {
-		v, err := strconv.ParseInt(text(name), 10, 64)
-		if err != nil {
-			panic("BUG: " + name + " is not a number: " + text(name))
-		}
-		return v
-	}
+	number := func(name string) int64 { return validatedInt(name, text(name)) }
 
 	reset := text("share.auto.offset.reset")
 	settings := share.GroupConfig{

@@ -117,7 +117,9 @@ func (b *brokerPart) stopServer(grace time.Duration) {
 	if b.topicRestorer != nil {
 		b.topicRestorer.Close() // a restore can be repeated on the next coordinator
 	}
-	b.interruptMirrors()
+	b.mirrors.Stop() // the commands that wait for a mirror return
+	b.mirrorPeers.reports.close()
+	b.mirrorPeers.slow.close()
 
 	if b.forwarder != nil {
 		late := time.AfterFunc(forwardGrace, b.forwarder.Close)

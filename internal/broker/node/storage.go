@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/base/fair"
 	"github.com/brolga-io/brolga/internal/base/logging"
@@ -68,13 +67,13 @@ func (n *Node) logDirConfig() logdir.Config {
 		ProducerIDExpirationMs:  n.cfg.Long("producer.id.expiration.ms"),
 		Stored:                  n.stored,
 		LateTransactionMs:       n.cfg.Long("transaction.max.timeout.ms") + lateTransactionBufferMs,
-		RetentionInterval:       time.Duration(n.cfg.Long("log.retention.check.interval.ms")) * time.Millisecond,
-		FirstRetention:          time.Duration(n.cfg.Long("log.initial.task.delay.ms")) * time.Millisecond,
-		ProducerIDCheckInterval: time.Duration(n.cfg.Int("producer.id.expiration.check.interval.ms")) * time.Millisecond,
+		RetentionInterval:       millis(n.cfg, "log.retention.check.interval.ms"),
+		FirstRetention:          millis(n.cfg, "log.initial.task.delay.ms"),
+		ProducerIDCheckInterval: millis(n.cfg, "producer.id.expiration.check.interval.ms"),
 		CheckpointEvery:         checkpointInterval(n.cfg),
 		Cleaner:                 cleanerConfig(n.cfg, n.effective.Load()),
 		ScrubBytesPerSecond:     n.cfg.Long("log.scrub.bytes.per.second"),
-		ScrubInterval:           time.Duration(n.cfg.Long("log.scrub.interval.ms")) * time.Millisecond,
+		ScrubInterval:           millis(n.cfg, "log.scrub.interval.ms"),
 		Replicated:              !n.cfg.IsStandalone(),
 		MaxOpenFiles:            n.descriptors.files,
 		Machine:                 n.opts.Machine,

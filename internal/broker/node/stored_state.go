@@ -34,7 +34,7 @@ func (n *Node) chargeMetadata(_ *metadata.Image, delta *metadata.Delta) {
 // assumes that they are spread evenly.
 func (n *Node) failoverState() int64 {
 	active := 0
-	for b := range n.publisher.Image().Brokers() {
+	for b := range n.Image().Brokers() {
 		if b.Active() {
 			active++
 		}

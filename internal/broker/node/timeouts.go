@@ -11,14 +11,27 @@ import (
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
+// millis returns the value of a key that is in milliseconds.
+func millis(cfg *config.Static, key string) time.Duration {
+	return time.Duration(cfg.Long(key)) * time.Millisecond
+}
+
+// durationOr is millis for a key that is set, and returns defaultMs otherwise.
+func (n *Node) durationOr(key string, defaultMs int64) time.Duration {
+	if n.cfg.IsSet(key) {
+		return millis(n.cfg, key)
+	}
+	return time.Duration(defaultMs) * time.Millisecond
+}
+
 // startupTimeout returns how long a broker waits to join its cluster.
 func startupTimeout(cfg *config.Static) time.Duration {
 	limit := membership.StartTimeout
 	if cfg.IsSet("initial.broker.registration.timeout.ms") {
-		limit = time.Duration(cfg.Long("initial.broker.registration.timeout.ms")) * time.Millisecond
+		limit = millis(cfg, "initial.broker.registration.timeout.ms")
 	}
 	if cfg.IsSet("server.max.startup.time.ms") {
-		limit = min(limit, time.Duration(cfg.Long("server.max.startup.time.ms"))*time.Millisecond)
+		limit = min(limit, millis(cfg, "server.max.startup.time.ms"))
 	}
 	return limit
 }
@@ -28,11 +41,11 @@ func connectTimeout(cfg *config.Static) time.Duration {
 	limit := time.Second // latency within a cluster is low
 	for _, key := range []string{"socket.connection.setup.timeout.ms", "socket.connection.setup.timeout.max.ms"} {
 		if cfg.IsSet(key) {
-			limit = time.Duration(cfg.Long(key)) * time.Millisecond
+			limit = millis(cfg, key)
 		}
 	}
 	if cfg.IsSet("socket.connection.setup.timeout.ms") {
-		limit = min(limit, time.Duration(cfg.Long("socket.connection.setup.timeout.ms"))*time.Millisecond)
+		limit = min(limit, millis(cfg, "socket.connection.setup.timeout.ms"))
 	}
 	return limit
 }
@@ -46,7 +59,7 @@ func checkpointInterval(cfg *config.Static) time.Duration {
 		"replica.high.watermark.checkpoint.interval.ms", "log.flush.offset.checkpoint.interval.ms",
 		"log.flush.start.offset.checkpoint.interval.ms",
 	} {
-		every := time.Duration(cfg.Long(key)) * time.Millisecond
+		every := millis(cfg, key)
 		if cfg.IsSet(key) && every > 0 && (least == 0 || every < least) {
 			least = every
 		}

@@ -26,15 +26,6 @@ func transactionConfig(cfg *config.Static) txn.Config {
 	}
 }
 
-// transactionPartitions returns the number of partitions that __transaction_state has or will
-// have.
-func (b *brokerPart) transactionPartitions() int32 {
-	if t := b.publisher.Image().TopicByName(metadata.TransactionTopic); t != nil {
-		return int32(t.PartitionCount())
-	}
-	return int32(b.cfg.Int("transaction.state.log.num.partitions"))
-}
-
 // buildTransactions creates the transaction coordinator and the transaction verifier.
 func (b *brokerPart) buildTransactions() {
 	b.producerIDs = txn.NewProducerIDs(b.allocateProducerIDs)
@@ -44,8 +35,8 @@ func (b *brokerPart) buildTransactions() {
 		Stored:     b.stored,
 		Runtime:    b.runtime,
 		Config:     transactionConfig(b.cfg),
-		Image:      b.publisher.Image,
-		Partitions: b.transactionPartitions,
+		Image:      b.Image,
+		Partitions: b.partitionsOf(metadata.TransactionTopic, "transaction.state.log.num.partitions"),
 		IDs:        b.producerIDs,
 		Sender:     b.txnSender,
 		Log:        b.logger(logging.Txn),
@@ -65,7 +56,7 @@ func (b *brokerPart) buildTransactions() {
 
 	pause, timeout := verifyBackoff(b.cfg)
 	b.verifier = txn.NewVerifier(txn.VerifierOptions{
-		Runtime: b.runtime, Image: b.publisher.Image, Sender: b.txnSender, Pause: pause, GiveUpAfter: timeout,
+		Runtime: b.runtime, Image: b.Image, Sender: b.txnSender, Pause: pause, GiveUpAfter: timeout,
 	})
 }
 
@@ -99,6 +90,5 @@ func (s *txnSender) AddPartitionsToTxn(broker int32, req *wire.AddPartitionsToTx
 
 // verifyBackoff returns the backoff and the total timeout for retrying AddPartitionsToTxn.
 func verifyBackoff(cfg *config.Static) (pause, timeout time.Duration) {
-	ms := func(key string) time.Duration { return time.Duration(cfg.Int(key)) * time.Millisecond }
-	return ms("add.partitions.to.txn.retry.backoff.ms"), ms("add.partitions.to.txn.retry.backoff.max.ms")
+	return millis(cfg, "add.partitions.to.txn.retry.backoff.ms"), millis(cfg, "add.partitions.to.txn.retry.backoff.max.ms")
 }
