@@ -48,7 +48,7 @@ func TestStoredConfigThatIsNotAppliedIsAFinding(t *testing.T) {
 	n := start(t, t.TempDir())
 	defer n.stop()
 
-	// The controller accepts a store of any listener, because only the broker knows its listeners. Earlier brokers did not check them.
+	// The controller accepts a store of any listener, because only the broker knows its listeners.
 	const key = "listener.name.other.ssl.truststore.location"
 	req := &wire.IncrementalAlterConfigsRequest{}
 	req.Resources = []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{

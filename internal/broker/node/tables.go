@@ -135,7 +135,7 @@ func (b *brokerPart) enabledTables(visible func(string) bool) (own, others []adm
 		switch rejection := b.tableRejection(topic); {
 		case !b.leadsTable(topic):
 			others = append(others, unwrittenTable(topic, adminapi.TableFailing,
-				"the leader of partition 0 has not reported on the table; check that it is running a release that supports tables"))
+				"the leader of partition 0 has not reported on the table; check that it is running"))
 		case rejection != "":
 			own = append(own, unwrittenTable(topic, adminapi.TableFailing, rejection))
 		case !known:
