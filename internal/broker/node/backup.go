@@ -51,7 +51,7 @@ func (b *brokerPart) buildBackups() {
 		Sched:      b.runtime.Scheduler,
 		Send: func(broker int32, req *wire.BackupRequest) (*wire.DocumentResponse, error) {
 			resp := new(wire.DocumentResponse)
-			return resp, b.backupConns.pool.RoundTrip(broker, "backup", "", req, 0, resp)
+			return resp, b.backupConns.RoundTrip(broker, "backup", "", req, 0, resp)
 		},
 		DiskLow: func() bool { // before the writes of clients are rejected
 			return slices.ContainsFunc(b.space.Spaces(), func(d metrics.DirSpace) bool { return d.Full || d.Usable < 2*d.Reserve })

@@ -33,7 +33,7 @@ func withoutSockets(listeners []config.Listener) (all []boundListener) {
 // bind opens the ports that are not open yet, except those for which skip, if not nil, is true. If one fails, it closes all.
 func (n *Node) bind(listeners []boundListener, skip func(address string) bool) error {
 	for i, listener := range listeners {
-		address := net.JoinHostPort(listener.Host, strconv.Itoa(listener.Port))
+		address := hostPort(listener.Host, listener.Port)
 		if listener.socket != nil || (skip != nil && skip(address)) {
 			continue
 		}
@@ -74,6 +74,8 @@ func canBind(address string) bool {
 	_, _ = listenConfig.Listen(context.Background(), "tcp", address)
 	return bound
 }
+
+func hostPort(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
 
 func closeAll(all []boundListener) {
 	for _, b := range all {

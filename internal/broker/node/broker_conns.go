@@ -8,8 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// brokerConns are connections to other brokers.
-type brokerConns struct{ pool *peer.Pool }
+// brokerConns are connections to other brokers. Close aborts in-flight requests.
+type brokerConns struct{ *peer.Pool }
 
 // connectBrokers returns a connection pool with the given request timeout.
 func (n *Node) connectBrokers(timeout time.Duration) *brokerConns {
@@ -23,8 +23,5 @@ func (n *Node) connectBrokers(timeout time.Duration) *brokerConns {
 // send sends a request to a broker and decodes the response. Only requests with the same purpose and key queue behind
 // each other.
 func (s *brokerConns) send(broker int32, purpose, key string, req wire.Request, resp wire.Message) error {
-	return s.pool.RoundTrip(broker, purpose, key, req, membership.NewestVersion(req), resp)
+	return s.RoundTrip(broker, purpose, key, req, membership.NewestVersion(req), resp)
 }
-
-// close aborts in-flight requests.
-func (s *brokerConns) close() { s.pool.Close() }

@@ -105,7 +105,7 @@ func newBrokerPart(n *Node, store objstore.Store, advertised []metadata.Endpoint
 func (b *brokerPart) close() {
 	b.mirrors.Close()
 	if b.backups != nil {
-		b.backupConns.close()
+		b.backupConns.Close()
 		b.backups.Close()
 	}
 	b.remote.Close()
@@ -115,12 +115,12 @@ func (b *brokerPart) close() {
 
 	b.groups.Close()
 
-	b.shareSender.close() // first, to abort the requests to other brokers that are in flight
+	b.shareSender.Close() // first, to abort the requests to other brokers that are in flight
 	b.sharePersister.Close()
 	b.shares.Close()
 	b.shareCoordinator.Close()
 
-	b.txnSender.close() // likewise
+	b.txnSender.Close() // likewise
 	b.transactions.Close()
 	b.verifier.Close()
 	b.orphans.Close()

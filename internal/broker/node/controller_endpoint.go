@@ -21,9 +21,7 @@ func (n *Node) newEndpoint(registration wire.ControllerRegistrationRequest) *con
 	// Half of the connections are reserved for other nodes, so that clients cannot lock them out.
 	cfg := n.serverConfig()
 	cfg.MaxOpen, cfg.Reserved = n.descriptors.controllers/2, n.descriptors.controllers/2
-	for _, l := range n.controllerListeners {
-		cfg.ReservedListeners = append(cfg.ReservedListeners, l.Name)
-	}
+	cfg.ReservedListeners = n.cfg.ControllerListenerNames()
 
 	e := &controllerEndpoint{
 		server:    server.New(cfg, n.api),

@@ -3,8 +3,7 @@ package node
 import (
 	"errors"
 	"math/rand/v2"
-	"net"
-	"strconv"
+	"slices"
 
 	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/broker/balancer"
@@ -114,7 +113,8 @@ func (c *controllerPart) becameActive() {
 // restartIfRemoved is called for every image on a quorum member. If this controller has been removed, it restarts as an
 // observer. Its log is deleted, but its votes are kept, because it may be added again.
 func (c *controllerPart) restartIfRemoved(*metadata.Image) {
-	if !isMember(c.quorum.Members(), c.quorum.RaftID()) && !c.quorum.Rejoining() {
+	isMember := slices.ContainsFunc(c.quorum.Members(), func(m quorum.Member) bool { return m.RaftID == c.quorum.RaftID() })
+	if !isMember && !c.quorum.Rejoining() {
 		c.restartAsObserver()
 	}
 }
@@ -153,7 +153,7 @@ func (c *controllerPart) newNetwork() *quorum.Network {
 func (c *controllerPart) raftAddress(raftID uint64) (string, bool) {
 	for _, v := range c.cfg.Voters() {
 		if quorum.InitialRaftID(v.ID) == raftID {
-			return net.JoinHostPort(v.Host, strconv.Itoa(v.Port)), true
+			return hostPort(v.Host, v.Port), true
 		}
 	}
 	for _, m := range c.quorum.Members() {

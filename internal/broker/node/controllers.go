@@ -3,8 +3,6 @@ package node
 import (
 	"fmt"
 	"log/slog"
-	"net"
-	"strconv"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/logging"
@@ -76,10 +74,10 @@ func (n *Node) openObserver() error {
 func (n *Node) controllerCandidates() []string {
 	var all []string
 	for _, v := range n.cfg.Voters() {
-		all = append(all, net.JoinHostPort(v.Host, strconv.Itoa(v.Port)))
+		all = append(all, hostPort(v.Host, v.Port))
 	}
 	for _, b := range n.cfg.BootstrapControllers() {
-		all = append(all, net.JoinHostPort(b.Host, strconv.Itoa(b.Port)))
+		all = append(all, hostPort(b.Host, b.Port))
 	}
 	for _, m := range n.metadataLog.Status().Voters {
 		if len(m.Endpoints) > 0 {
@@ -105,7 +103,7 @@ func (n *Node) peerOptions(purpose string, requestTimeout time.Duration) peer.Op
 func (n *Node) controllerAddress(nodeID int32) (string, bool) {
 	for _, v := range n.cfg.Voters() {
 		if v.ID == nodeID {
-			return net.JoinHostPort(v.Host, strconv.Itoa(v.Port)), true
+			return hostPort(v.Host, v.Port), true
 		}
 	}
 	for _, m := range n.metadataLog.Status().Voters {

@@ -3,7 +3,6 @@ package node
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/broker/quorum"
@@ -36,10 +35,6 @@ func (n *Node) closeMetadata() (err error) {
 	}
 	n.endpoint.close()
 	return err
-}
-
-func isMember(all []quorum.Member, raftID uint64) bool {
-	return slices.ContainsFunc(all, func(m quorum.Member) bool { return m.RaftID == raftID })
 }
 
 // restartAsObserver restarts this controller after it was removed from the quorum.

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"net"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -269,7 +268,7 @@ func (n *Node) Address(listener string) string {
 		if ip := net.ParseIP(host); host == "" || (ip != nil && ip.IsUnspecified()) {
 			host = "localhost"
 		}
-		return net.JoinHostPort(host, strconv.Itoa(bound.port()))
+		return hostPort(host, bound.port())
 	}
 	return ""
 }

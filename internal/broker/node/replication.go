@@ -2,8 +2,6 @@ package node
 
 import (
 	"math/rand/v2"
-	"net"
-	"strconv"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/logging"
@@ -88,7 +86,7 @@ func (n *Node) brokerAddress(id int32) (string, bool) {
 		return "", false
 	}
 	e, ok := b.Endpoint(n.cfg.InterBrokerListener())
-	return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))), ok
+	return hostPort(e.Host, int(e.Port)), ok
 }
 
 // brokerEpoch returns this process's broker epoch, -1 before its registration. The metadata

@@ -118,8 +118,8 @@ func (b *brokerPart) stopServer(grace time.Duration) {
 		b.topicRestorer.Close() // a restore can be repeated on the next coordinator
 	}
 	b.mirrors.Stop() // the commands that wait for a mirror return
-	b.mirrorPeers.reports.close()
-	b.mirrorPeers.slow.close()
+	b.mirrorPeers.reports.Close()
+	b.mirrorPeers.slow.Close()
 
 	if b.forwarder != nil {
 		late := time.AfterFunc(forwardGrace, b.forwarder.Close)
@@ -127,8 +127,8 @@ func (b *brokerPart) stopServer(grace time.Duration) {
 		defer late.Stop()
 	}
 	late := time.AfterFunc(forwardGrace, func() {
-		b.txnSender.close()
-		b.shareSender.close()
+		b.txnSender.Close()
+		b.shareSender.Close()
 	})
 	defer late.Stop()
 

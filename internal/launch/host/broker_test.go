@@ -19,7 +19,8 @@ func TestFormerBrokerRunsNoBrokerService(t *testing.T) {
 	start := func(roles, listeners string) *Broker {
 		cfg, err := config.Load(config.Standalone(), []string{
 			"process.roles=" + roles, "listeners=" + listeners, "log.dirs=" + dir, "metrics.listener=none",
-			"controller.quorum.voters=1@127.0.0.1:1", "controller.listener.names=C", "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT",
+			"controller.quorum.voters=1@127.0.0.1:1", "controller.listener.names=C",
+			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT",
 		})
 		if err != nil {
 			t.Fatal(err)
