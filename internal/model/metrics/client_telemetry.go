@@ -55,7 +55,7 @@ func (t *ClientTelemetry) collect(out *emitter) {
 		"Number of pushed data points that were dropped because of a limit or an unsupported type.", &t.Dropped)
 }
 
-// appendFamilies adds the pushed series to the node's own and sorts the result by name. They bypass the Prometheus
+// appendFamilies adds the pushed series to the node's own and sorts the result by name. They must not pass through a Prometheus
 // registry, which fails the whole scrape if two series have the same non-cryptographic hash.
 func (t *ClientTelemetry) appendFamilies(families []*dto.MetricFamily) []*dto.MetricFamily {
 	all, _ := t.Series.call()

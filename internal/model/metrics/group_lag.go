@@ -69,7 +69,8 @@ func (ObservedCluster) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
 func (c ObservedCluster) Collect(ch chan<- prometheus.Metric) {
-	out := &emitter{ch: ch}
+	out := newEmitter(nil)
+	defer out.send(ch)
 	collectGroupLags(out, c.Lags)
 	collectFindings(out, c.Findings)
 }

@@ -1,11 +1,11 @@
 package metrics
 
 import (
+	"cmp"
 	"iter"
+	"slices"
 	"strconv"
 	"time"
-
-	"github.com/prometheus/client_golang/prometheus"
 )
 
 // Log holds the metrics of the data directories.
@@ -119,7 +119,7 @@ func (c *CleanerCounts) collect(out *emitter) {
 
 // collectLogs reports every log by topic and partition.
 func collectLogs(out *emitter, each iter.Seq[PartitionLog]) {
-	desc := func(name, help string) *prometheus.Desc {
+	desc := func(name, help string) *descriptor {
 		return out.desc("kafka_log_log_"+name, help, "topic", "partition")
 	}
 	size := desc("size", "Size of the log in bytes.")
@@ -127,7 +127,7 @@ func collectLogs(out *emitter, each iter.Seq[PartitionLog]) {
 	start := desc("logstartoffset", "Log start offset.")
 	end := desc("logendoffset", "Log end offset.")
 
-	for log := range each {
+	for _, log := range slices.SortedFunc(each, func(a, b PartitionLog) int { return cmp.Compare(a.Topic, b.Topic) }) {
 		partition := strconv.Itoa(int(log.Partition))
 		out.value(size, float64(log.Bytes), log.Topic, partition)
 		out.value(segments, float64(log.Segments), log.Topic, partition)

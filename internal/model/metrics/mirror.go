@@ -1,9 +1,5 @@
 package metrics
 
-import (
-	"github.com/prometheus/client_golang/prometheus"
-)
-
 // MirrorState is the coordinator's view of a mirror. Times are in seconds. A nil value is unknown, and is not reported.
 type MirrorState struct {
 	Name string
@@ -42,8 +38,8 @@ func (m *Mirror) collect(out *emitter) {
 }
 
 func (s *MirrorState) collect(out *emitter) {
-	ofMirror := func(name, help string) *prometheus.Desc { return out.desc(name, help, "mirror") }
-	ofTopic := func(name, help string) *prometheus.Desc { return out.desc(name, help, "mirror", "topic") }
+	ofMirror := func(name, help string) *descriptor { return out.desc(name, help, "mirror") }
+	ofTopic := func(name, help string) *descriptor { return out.desc(name, help, "mirror", "topic") }
 
 	if !s.Ended {
 		reachable := ofMirror("brolga_mirror_source_reachable", "1 if the coordinator can read from the source.")
@@ -75,7 +71,7 @@ func (s *MirrorState) collect(out *emitter) {
 	}
 }
 
-func valueIfKnown[T int64 | float64](out *emitter, d *prometheus.Desc, v *T, labels ...string) {
+func valueIfKnown[T int64 | float64](out *emitter, d *descriptor, v *T, labels ...string) {
 	if v != nil {
 		out.value(d, float64(*v), labels...)
 	}

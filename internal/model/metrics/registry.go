@@ -48,16 +48,18 @@ func New(now func() time.Time) *Registry {
 func (r *Registry) Gatherer() prometheus.Gatherer {
 	r.once.Do(func() {
 		r.prom = prometheus.NewRegistry()
-		r.prom.MustRegister(
-			collector{r: r},
-			collectors.NewGoCollector(),
-			collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-		)
+		r.prom.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	})
 
 	return prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
+		out := newEmitter(nil)
 		families, err := r.prom.Gather()
-		return r.Clients.appendFamilies(families), err
+		for _, family := range families {
+			out.families[family.GetName()] = family
+		}
+
+		r.collect(out)
+		return r.Clients.appendFamilies(out.gather()), err
 	})
 }
 
@@ -71,105 +73,52 @@ func (r *Registry) Only(names []string) prometheus.Gatherer {
 		return nil
 	}
 
-	some := prometheus.NewRegistry()
-	some.MustRegister(collector{r: r, only: names})
-	return some
+	return prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
+		out := newEmitter(names)
+		r.collect(out)
+		return out.gather(), nil
+	})
 }
 
-// collector converts the registry's values into Prometheus metrics at scrape time.
-type collector struct {
-	r    *Registry
-	only []string // names of the requested metrics; nil for all
-}
+// collect reports the node's own metrics.
+func (r *Registry) collect(out *emitter) {
+	now := r.now()
 
-// Describe sends nothing, because the series depend on topics and requests.
-func (collector) Describe(chan<- *prometheus.Desc) {}
-
-// Collect implements prometheus.Collector.
-func (c collector) Collect(ch chan<- prometheus.Metric) {
-	out := &emitter{ch: ch, only: c.only}
-	now := c.r.now()
-
-	c.r.Topics.collect(out)
-	c.r.Requests.collect(out, now)
-	c.r.Storage.collect(out, &c.r.Topics)
-	c.r.Backup.collect(out)
-	c.r.Mirror.collect(out)
+	r.Topics.collect(out)
+	r.Requests.collect(out, now)
+	r.Storage.collect(out, &r.Topics)
+	r.Backup.collect(out)
+	r.Mirror.collect(out)
 
 	// Storage is above this test, because it also has names with the prefix kafka_server_brokertopicmetrics_.
-	if c.only != nil && !slices.ContainsFunc(c.only, isComputedAtScrape) {
+	if out.only != nil && !slices.ContainsFunc(out.only, isComputedAtScrape) {
 		return
 	}
 
-	c.r.Replica.collect(out)
-	c.r.Group.collect(out)
-	c.r.Share.collect(out)
-	c.r.Controller.collect(out, now, &c.r.Quorum)
-	c.r.Quorum.collect(out, now)
-	c.r.Log.collect(out, now)
-	c.r.Server.collect(out)
-	c.r.Clients.collect(out)
-	collectQuotas(out, &c.r.Quotas)
+	r.Replica.collect(out)
+	r.Group.collect(out)
+	r.Share.collect(out)
+	r.Controller.collect(out, now, &r.Quorum)
+	r.Quorum.collect(out, now)
+	r.Log.collect(out, now)
+	r.Server.collect(out)
+	r.Clients.collect(out)
+	collectQuotas(out, &r.Quotas)
 	collectFindings(out, func() []Finding {
-		findings, _ := c.r.Health.call()
+		findings, _ := r.Health.call()
 		return findings
 	})
-	if lags := c.r.Lags.Load(); lags != nil {
+	if lags := r.Lags.Load(); lags != nil {
 		collectGroupLags(out, *lags)
 	}
-	collectMemoryLimits(out, &c.r.Memory)
-	collectSchemaRegistry(out, &c.r.SchemaRegistry)
-	collectHTTPProxy(out, &c.r.HTTPProxy)
-	collectTables(out, &c.r.Tables)
+	collectMemoryLimits(out, &r.Memory)
+	collectSchemaRegistry(out, &r.SchemaRegistry)
+	collectHTTPProxy(out, &r.HTTPProxy)
+	collectTables(out, &r.Tables)
 }
 
 // isComputedAtScrape reports whether a metric is computed at scrape time instead of being counted per request. Computing it is
 // slow with many partitions.
 func isComputedAtScrape(name string) bool {
 	return !strings.HasPrefix(name, "kafka_server_brokertopicmetrics_") && !strings.HasPrefix(name, "kafka_network_requestmetrics_")
-}
-
-// emitter creates Prometheus metrics. Its methods do nothing for a nil descriptor, so callers need not check the result of desc.
-type emitter struct {
-	ch   chan<- prometheus.Metric
-	only []string // names of the requested metrics; nil for all
-}
-
-// desc returns the descriptor of a metric, or nil if the metric was not requested.
-func (e *emitter) desc(name, help string, labels ...string) *prometheus.Desc {
-	if e.only != nil && !slices.Contains(e.only, name) {
-		return nil
-	}
-	return prometheus.NewDesc(name, help, labels, nil)
-}
-
-func (e *emitter) counter(d *prometheus.Desc, n int64, labels ...string) {
-	if d != nil {
-		e.ch <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(n), labels...)
-	}
-}
-
-func (e *emitter) value(d *prometheus.Desc, v float64, labels ...string) {
-	if d != nil {
-		e.ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
-	}
-}
-
-func (e *emitter) plainCounter(name, help string, c *Counter) {
-	e.counter(e.desc(name, help), c.Value())
-}
-
-func (e *emitter) gauge(name, help string, n int) {
-	e.value(e.desc(name, help), float64(n))
-}
-
-// histogram reports count, sum and quantiles; label may be empty.
-func (e *emitter) histogram(name, help, label, labelValue string, s snapshot) {
-	var names, values []string
-	if label != "" {
-		names, values = []string{label}, []string{labelValue}
-	}
-	if d := e.desc(name, help, names...); d != nil {
-		e.ch <- prometheus.MustNewConstSummary(d, uint64(s.count), s.sumMs, s.quantiles, values...)
-	}
 }

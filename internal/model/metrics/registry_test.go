@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/brolga-io/brolga/internal/model/metrics"
@@ -16,7 +17,7 @@ import (
 // scrape returns all series as name{label="value"} value.
 func scrape(t *testing.T, r *metrics.Registry) []string {
 	t.Helper()
-	families, err := r.Gatherer().Gather()
+	families, err := prometheus.Gatherers{r.Gatherer()}.Gather() // which rejects repeated series and inconsistent types
 	if err != nil {
 		t.Fatal(err)
 	}

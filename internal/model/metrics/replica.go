@@ -3,8 +3,6 @@ package metrics
 import (
 	"iter"
 	"strconv"
-
-	"github.com/prometheus/client_golang/prometheus"
 )
 
 // Replica holds the metrics of the partitions on this broker (ReplicaManager).
@@ -91,7 +89,7 @@ func (r *Replica) collect(out *emitter) {
 // collectLed reports each partition that this broker leads, with the names of Kafka's
 // Partition.
 func collectLed(out *emitter, led iter.Seq[LedPartition]) {
-	desc := func(name, help string) *prometheus.Desc {
+	desc := func(name, help string) *descriptor {
 		return out.desc("kafka_cluster_partition_"+name, help, "topic", "partition")
 	}
 	replicas := desc("replicascount", "Number of replicas of the partition.")

@@ -16,7 +16,8 @@ func (*Service) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
 func (s *Service) Collect(ch chan<- prometheus.Metric) {
-	out := &emitter{ch: ch}
+	out := newEmitter(nil)
+	defer out.send(ch)
 	collectSchemaRegistry(out, &s.SchemaRegistry)
 	collectHTTPProxy(out, &s.HTTPProxy)
 	collectTables(out, &s.Tables)

@@ -1,6 +1,8 @@
 package metrics
 
 import (
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 )
@@ -102,15 +104,23 @@ func (t *Topics) collect(out *emitter) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 
-	for _, counter := range topicCounters {
-		name := "kafka_server_brokertopicmetrics_" + counter.name + "_total"
-		sum := counter.of(&t.retired).Value()
-		perTopic := out.desc(name, counter.help, "topic")
-		for topic, counters := range t.byName {
-			n := counter.of(counters).Value()
-			sum += n
-			out.counter(perTopic, n, topic)
+	var perTopic [len(topicCounters)]*descriptor
+	var sums [len(topicCounters)]int64
+	name := func(counter string) string { return "kafka_server_brokertopicmetrics_" + counter + "_total" }
+	for i, counter := range topicCounters {
+		perTopic[i] = out.desc(name(counter.name), counter.help, "topic")
+	}
+
+	// The series of a topic are consecutive, so that they share their labels.
+	for _, topic := range slices.Sorted(maps.Keys(t.byName)) {
+		for i, counter := range topicCounters {
+			n := counter.of(t.byName[topic]).Value()
+			sums[i] += n
+			out.counter(perTopic[i], n, topic)
 		}
-		out.counter(out.desc(name, counter.help), sum)
+	}
+
+	for i, counter := range topicCounters {
+		out.counter(out.desc(name(counter.name), counter.help), sums[i]+counter.of(&t.retired).Value())
 	}
 }
