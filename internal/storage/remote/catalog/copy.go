@@ -66,7 +66,14 @@ func (c *Copier) Copy(ctx context.Context, entry Entry) (Progress, error) {
 		if exists {
 			return false, nil
 		}
-		return true, c.walker.download(ctx, stored, func(data []byte) error { return c.to.Put(ctx, object.Name(entry.StorageID), data) })
+
+		release := c.walker.reserve(stored.Size())
+		defer release()
+		data, err := stored.Download(ctx)
+		if err != nil {
+			return true, err
+		}
+		return true, c.to.Put(ctx, object.Name(entry.StorageID), data)
 	})
 	if err != nil {
 		return progress, unlessExpired(ctx, c.walker.store, entry, err)

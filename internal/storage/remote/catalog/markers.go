@@ -58,7 +58,7 @@ func (v *Verifier) download(ctx context.Context, storageID wire.UUID, stored rem
 		return err
 	}
 
-	err = v.walker.download(ctx, stored, func([]byte) error { return nil })
+	err = stored.Verify(ctx, v.walker.reserve)
 
 	v.walker.mu.Lock()
 	defer v.walker.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 
 const (
 	defaultWorkers = 32
-	// maxDownloadBytes limits the objects that are in memory at once, unless there is only one.
+	// maxDownloadBytes limits the downloads that are in memory at once, unless there is only one.
 	maxDownloadBytes = 256 << 20
 	// walkPartitions is the number of partitions whose segments are collected at once.
 	walkPartitions = 1024
@@ -198,26 +198,21 @@ func (w *walker) sizes(ctx context.Context, store objstore.Store, storageID wire
 	return sizes, err
 }
 
-// download passes the verified object of a segment to use, within the memory limit.
-func (w *walker) download(ctx context.Context, stored remotelog.StoredSegment, use func([]byte) error) error {
+// reserve waits until a download fits in the memory limit.
+func (w *walker) reserve(bytes int64) (release func()) {
 	w.mu.Lock()
-	for w.inMemory > 0 && w.inMemory+stored.Size() > maxDownloadBytes {
+	defer w.mu.Unlock()
+	for w.inMemory > 0 && w.inMemory+bytes > maxDownloadBytes {
 		w.released.Wait()
 	}
-	w.inMemory += stored.Size()
-	w.mu.Unlock()
-	defer func() {
+	w.inMemory += bytes
+
+	return func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.inMemory -= stored.Size()
+		w.inMemory -= bytes
 		w.released.Broadcast()
-	}()
-
-	data, err := stored.Download(ctx)
-	if err != nil {
-		return err
 	}
-	return use(data)
 }
 
 // walk calls visit for each segment of a backup whose object has not been visited successfully before. visit reports whether it

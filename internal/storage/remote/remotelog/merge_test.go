@@ -69,6 +69,7 @@ func TestMergingKeepsRecordsTransactionsAndEpochs(t *testing.T) {
 		must(t, err)
 		_, err = s.Download(t.Context())
 		must(t, err)
+		must(t, s.Verify(t.Context(), noReservation))
 	}
 	if got := merged.segments()[0].MaxTimestamp; got != 199 {
 		t.Errorf("the maximum timestamp is %d, want 199", got)

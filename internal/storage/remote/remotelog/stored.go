@@ -8,6 +8,9 @@ import (
 	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
 )
 
+// verifyBytes is the size of the requests of Verify.
+const verifyBytes = 1 << 20
+
 // StoredSegment is a segment's object, as a manifest describes it.
 type StoredSegment struct {
 	log   Log
@@ -53,7 +56,7 @@ func (s StoredSegment) download(ctx context.Context) (data []byte, f *footer, er
 
 	data = make([]byte, s.Size())
 	err = s.log.storage.store.download(ctx, s.entry.Name(s.log.storageID), 0, data, func(b []byte) (err error) {
-		f, err = s.verify(b)
+		f, err = s.verify(partsOf(b))
 		return err
 	})
 	if err != nil {
@@ -62,47 +65,118 @@ func (s StoredSegment) download(ctx context.Context) (data []byte, f *footer, er
 	return data, f, nil
 }
 
-// verify checks the sections, the blocks and the offsets of the batches in a segment's object, and returns its footer.
-func (s StoredSegment) verify(object []byte) (*footer, error) {
-	entry := &s.entry
-	id := identity{s.log.key, entry.ID}
-	section := func(at location) []byte { return object[at.position:][:at.length] }
+// Verify is like Download, but keeps nothing. It requests up to verifyBytes at a time, or one larger block, and calls reserve with that
+// size first.
+func (s StoredSegment) Verify(ctx context.Context, reserve func(bytes int64) (release func())) error {
+	storage, name := s.log.storage, s.entry.Name(s.log.storageID)
+	request := func(position, length int32, check func([]byte) error) error {
+		if err := objstore.CheckMemory(name, int64(length)); err != nil {
+			return err
+		}
+		release := reserve(int64(length))
+		defer release()
 
-	if entry.position != 0 && string(object[:entry.position]) != mergedMagic {
-		return nil, corrupt("unexpected bytes before the batches")
+		buf := storage.cache.buffers.get(max(int(length), verifyBytes)) // buffers of one size can replace each other
+		err := storage.store.download(ctx, name, position, buf[:length], check)
+		if err == nil { // after an error, the store may still write to the buffer
+			storage.cache.buffers.put(buf)
+		}
+		return err
 	}
-	if entry.snapshotLength > 0 {
-		if _, err := decodeSnapshot(section(entry.snapshot()), id); err != nil {
+
+	var err error
+	if s.Size() > verifyBytes {
+		_, err = s.verify(request)
+	} else {
+		err = request(0, int32(s.Size()), func(object []byte) error {
+			_, err := s.verify(partsOf(object))
+			return err
+		})
+	}
+	return damage(err, s.entry.base, s.entry.end)
+}
+
+// partReader passes a range of an object to check, and returns its error. It may repeat check with a new copy.
+type partReader func(position, length int32, check func([]byte) error) error
+
+func partsOf(object []byte) partReader {
+	return func(position, length int32, check func([]byte) error) error { return check(object[position:][:length]) }
+}
+
+// verify checks the sections, the blocks and the offsets of the batches in a segment's object, and returns its footer.
+func (s StoredSegment) verify(read partReader) (index *footer, err error) {
+	entry := &s.entry
+	if entry.position != 0 {
+		err = read(0, entry.position, func(b []byte) error {
+			if string(b) != mergedMagic {
+				return corrupt("unexpected bytes before the batches")
+			}
+			return nil
+		})
+		if err != nil {
 			return nil, err
 		}
 	}
-	if _, err := decodeManifest(section(entry.manifest()), id); err != nil {
-		return nil, err
-	}
-	index, err := decodeFooter(section(entry.footer()), id, entry)
+
+	start := entry.snapshot().position
+	err = read(start, int32(s.Size())-start, func(b []byte) (err error) {
+		index, err = s.verifySections(b)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
 
-	next := index.base
-	for _, block := range index.blocks {
-		data := object[block.position:][:block.length]
-		if checksum(data) != block.crc {
-			return nil, corrupt("CRC mismatch in a block")
+	for base, blocks := index.base, index.blocks; len(blocks) > 0; {
+		count, length := 1, blocks[0].length
+		for ; count < len(blocks) && length+blocks[count].length <= verifyBytes; count++ {
+			length += blocks[count].length
 		}
-		for len(data) > 0 {
-			header, raw, _, err := batch.Next(data)
-			// Only the first batch may start early, after DeleteRecords.
-			overlaps := header.BaseOffset < next && next != index.base
-			if err != nil || header.NextOffset() <= next || overlaps {
-				return nil, corrupt("the batches are out of order")
-			}
-			next = header.NextOffset()
-			data = data[len(raw):]
+		if err := read(blocks[0].position, length, func(b []byte) error { return index.verifyBlocks(blocks[:count], base, b) }); err != nil {
+			return nil, err
 		}
-		if next != block.end {
-			return nil, corrupt("a block has other offsets than the footer")
-		}
+		base, blocks = blocks[count-1].end, blocks[count:]
 	}
 	return index, nil
+}
+
+// verifySections checks the bytes that follow the batches, and returns the footer.
+func (s StoredSegment) verifySections(data []byte) (*footer, error) {
+	entry := &s.entry
+	id := identity{s.log.key, entry.ID}
+	if entry.snapshotLength > 0 {
+		if _, err := decodeSnapshot(data[:entry.snapshotLength], id); err != nil {
+			return nil, err
+		}
+	}
+
+	data = data[entry.snapshotLength:]
+	if _, err := decodeManifest(data[entry.footerLength:], id); err != nil {
+		return nil, err
+	}
+	return decodeFooter(data[:entry.footerLength], id, entry)
+}
+
+// verifyBlocks checks the data of consecutive blocks, the first of which follows the offsets below next.
+func (f *footer) verifyBlocks(blocks []block, next int64, data []byte) error {
+	for _, block := range blocks {
+		batches := data[block.position-blocks[0].position:][:block.length]
+		if checksum(batches) != block.crc {
+			return corrupt("CRC mismatch in a block")
+		}
+		for len(batches) > 0 {
+			header, raw, _, err := batch.Next(batches)
+			// Only the first batch may start early, after DeleteRecords.
+			overlaps := header.BaseOffset < next && next != f.base
+			if err != nil || header.NextOffset() <= next || overlaps {
+				return corrupt("the batches are out of order")
+			}
+			next = header.NextOffset()
+			batches = batches[len(raw):]
+		}
+		if next != block.end {
+			return corrupt("a block has other offsets than the footer")
+		}
+	}
+	return nil
 }
