@@ -163,7 +163,7 @@ func (m maintenance) mergeFiles(
 	// groupSmallFiles has checked the labels and the schema.
 	label, _ := labelOf(table, group[0])
 	schema, _ := table.SchemaByID(label.schemaID)
-	writer := datafile.NewWriter(schema, m.limits.row)
+	writer := datafile.NewMergeWriter(schema, m.limits.row)
 	began := time.Now()
 	var rows int64
 

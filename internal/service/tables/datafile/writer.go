@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/compress/zstd"
 
 	"github.com/brolga-io/brolga/internal/client/schema/column"
 	"github.com/brolga-io/brolga/internal/service/tables/iceberg"
@@ -34,6 +35,10 @@ const (
 	listItemBytes    = 32      // for each value of each column's longest row
 	pageValueBytes   = 8       // what a value adds to its page, without the bytes of a string
 )
+
+// fastZstd compresses new rows, and is shared because it pools its encoders. The default level takes at least twice as long, and saves
+// at most 2% on typical records, but 8% on prose.
+var fastZstd = &zstd.Codec{Level: zstd.SpeedFastest}
 
 // Cost says what it has taken to write a file, and thus what it takes to merge it.
 type Cost struct {
@@ -70,7 +75,14 @@ type Writer struct {
 
 // NewWriter starts a file with the columns of a schema. limit is the size in bytes of the largest row, which is copied about seven
 // times, and separately that of the buffers and indexes at which the Writer is full.
-func NewWriter(schema iceberg.Schema, limit int64) *Writer {
+func NewWriter(schema iceberg.Schema, limit int64) *Writer { return newWriter(schema, limit, fastZstd) }
+
+// NewMergeWriter is like NewWriter, but compresses more thoroughly, because a merged file is kept for longer.
+func NewMergeWriter(schema iceberg.Schema, limit int64) *Writer {
+	return newWriter(schema, limit, &parquet.Zstd)
+}
+
+func newWriter(schema iceberg.Schema, limit int64, codec *zstd.Codec) *Writer {
 	w := &Writer{limit: limit}
 	w.root, _ = newNode(iceberg.Field{Type: iceberg.Type{Kind: column.Struct, Fields: schema.Fields}}, 0)
 	w.batch = make([][]parquet.Value, w.root.end)
@@ -82,7 +94,7 @@ func NewWriter(schema iceberg.Schema, limit int64) *Writer {
 	layout := parquet.NewSchema("table", newGroup(w.root.children))
 	// Spark's vectorized reader supports only version 1 pages and their encodings.
 	options := []parquet.WriterOption{
-		layout, parquet.DataPageVersion(1), parquet.DefaultEncoding(&parquet.Plain), parquet.Compression(&parquet.Zstd),
+		layout, parquet.DataPageVersion(1), parquet.DefaultEncoding(&parquet.Plain), parquet.Compression(codec),
 		parquet.PageBufferSize(w.pageSize), parquet.DataPageStatistics(false),
 		parquet.ColumnPageBuffers(parquet.NewChunkBufferPool(chunkBytes)),
 	}
@@ -189,18 +201,24 @@ func (w *Writer) addItems(n *node, items []column.Value, binding iceberg.Binding
 }
 
 func (w *Writer) addPrimitive(n *node, v *column.Value, at levels) {
-	w.add(convert(&n.Type, v).Level(at.repetition, at.definition, n.first))
+	w.add(n.first, convert(&n.Type, v), at)
 }
 
 // addNulls adds a null to each column at or below a node.
 func (w *Writer) addNulls(n *node, at levels) {
 	for i := n.first; i < n.end; i++ {
-		w.add(parquet.NullValue().Level(at.repetition, at.definition, i))
+		w.add(i, parquet.NullValue(), at)
 	}
 }
 
-func (w *Writer) add(v parquet.Value) {
-	w.batch[v.Column()] = append(w.batch[v.Column()], v)
+func (w *Writer) add(index int, v parquet.Value, at levels) {
+	w.batch[index] = append(w.batch[index], v)
+	// Value.Level is much slower, because it copies the value.
+	added := &w.batch[index][len(w.batch[index])-1]
+	added.SetRepetitionLevel(at.repetition)
+	added.SetDefinitionLevel(at.definition)
+	added.SetColumnIndex(index)
+
 	w.rowValues++
 	w.batchSize += valueOverhead
 	if v.Kind() == parquet.ByteArray {

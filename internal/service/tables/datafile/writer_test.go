@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"math/rand/v2"
 	"reflect"
 	"runtime"
 	"slices"
@@ -57,7 +58,7 @@ func TestNestedValuesSurviveAMerge(t *testing.T) {
 	schema.Fields = append(schema.Fields, iceberg.Field{ID: 99, Name: "id", Type: iceberg.Type{Kind: "uuid"}})
 	entries := items(number(1), null, number(2), items(), number(3), items(null, number(4)))
 	_, data := finish(t, NewWriter(schema, limit), binding, items(null), items(items()), items(entries))
-	w := NewWriter(schema, limit)
+	w := NewMergeWriter(schema, limit)
 	if err := w.Copy(t.Context(), data); err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +163,7 @@ func TestAMergeDecodesOnePageAtATime(t *testing.T) {
 	schema, binding := schemaOf(column.Type{Kind: column.String})
 	first := NewWriter(schema, limit)
 	_, data := finish(t, first, binding, slices.Repeat([]column.Value{items(column.Value{Valid: true, Bytes: make([]byte, 900_000)})}, 20)...)
-	w := NewWriter(schema, limit)
+	w := NewMergeWriter(schema, limit)
 	if err := w.Copy(t.Context(), data); err != nil {
 		t.Fatal(err)
 	}
@@ -175,6 +176,27 @@ func TestAMergeDecodesOnePageAtATime(t *testing.T) {
 	}
 	if got := w.Cost(); got != want {
 		t.Errorf("the copy costs %+v, want %+v", got, want)
+	}
+}
+
+func TestNewRowsAreCompressedAlmostAsWellAsMergedOnes(t *testing.T) {
+	t.Parallel()
+	schema, binding := schemaOf(column.Type{Kind: column.Binary})
+	random := rand.New(rand.NewPCG(1, 2))
+	var rows []column.Value
+	for id := range 20_000 {
+		record := fmt.Appendf(nil, `{"id":%d,"customer":"customer-%d","status":%q,"total":%.2f}`,
+			id, random.IntN(5000), []string{"open", "paid", "shipped"}[random.IntN(3)], 200*random.Float64())
+		rows = append(rows, items(column.Value{Valid: true, Bytes: record}))
+	}
+
+	fresh, data := finish(t, NewWriter(schema, limit), binding, rows...)
+	w := NewMergeWriter(schema, limit)
+	if err := w.Copy(t.Context(), data); err != nil {
+		t.Fatal(err)
+	}
+	if merged, _ := finish(t, w, nil); fresh.Bytes > merged.Bytes*105/100 {
+		t.Errorf("the new file has %d bytes, and the merged one %d", fresh.Bytes, merged.Bytes)
 	}
 }
 
