@@ -123,6 +123,16 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	return ctx.Err()
 }
 
+// Poll waits on the system clock until done returns true, the limit has passed or ctx ends.
+func Poll(ctx context.Context, limit time.Duration, done func() bool) {
+	const step = 20 * time.Millisecond
+	for end := time.Now().Add(limit); !done() && time.Now().Before(end); {
+		if Sleep(ctx, step) != nil {
+			return
+		}
+	}
+}
+
 // SleepUnless is Scheduler.SleepUnless on the system clock. It returns at once unless d is positive.
 func SleepUnless(stop <-chan struct{}, d time.Duration) bool {
 	if d <= 0 {

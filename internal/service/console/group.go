@@ -158,7 +158,7 @@ func (c *call) queue(query view.QueueQuery) (view.Queue, error) {
 	result := view.Queue{Configs: map[string]string{}}
 	var returned map[clusterinfo.TopicPartition]int64
 	// Brokers log denials, so a request that was recently denied is not repeated.
-	key := sampler.DenialKey{Request: "ReadShareGroupState"}
+	key := failure.DenialKey{Request: "ReadShareGroupState"}
 	if err = cluster.Denials.Recent(key, cluster.Now()); err == nil {
 		returned, err = cluster.Returned(c, group.Name, partitions)
 		cluster.Denials.Record(key, cluster.Now(), err)

@@ -23,7 +23,7 @@ import (
 
 // listReassignments returns the ongoing reassignments of the given topics, or of all topics if none is given.
 func (k *cluster) listReassignments(ctx context.Context, topics ...string) ([]kadm.ListPartitionReassignmentsResponse, error) {
-	key := sampler.DenialKey{Request: "ListPartitionReassignments"}
+	key := failure.DenialKey{Request: "ListPartitionReassignments"}
 	if err := k.Denials.Recent(key, k.Now()); err != nil {
 		return nil, err
 	}

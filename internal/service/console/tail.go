@@ -14,7 +14,6 @@ import (
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
-	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/client/records/filter"
 	"github.com/brolga-io/brolga/internal/client/records/rangeread"
@@ -212,7 +211,7 @@ func (t *tail) poll(ctx context.Context) (time.Duration, error) {
 	err := t.fetch(ctx)
 	switch {
 	case failure.Denied(err):
-		return sampler.DeniedPause, t.sendError(err)
+		return failure.DeniedPause, t.sendError(err)
 	case err == nil && t.status.Seen > seen:
 		return min(t.c.server.now().Sub(started), pushEvery), nil // leave CPU time for the broker
 	case err == nil: // there were no new records

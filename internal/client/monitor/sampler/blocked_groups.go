@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/health"
 )
@@ -35,7 +36,7 @@ var errNotSampled = errors.New("groups and offsets have not been sampled yet")
 // fetchBlockedGroups requests transactions only if the last stable offset of a partition with unread
 // records has stopped advancing. It sends no requests if all active groups are caught up.
 func (s *Sampler) fetchBlockedGroups(ctx context.Context, prev *BlockedGroups) (*BlockedGroups, error) {
-	awaitCondition(ctx, awaitLimit, func() bool { return s.Groups.sampled(s.Now(), staleAfter) && s.Ends.sampled(s.Now(), staleAfter) })
+	sched.Poll(ctx, awaitLimit, func() bool { return s.Groups.sampled(s.Now(), staleAfter) && s.Ends.sampled(s.Now(), staleAfter) })
 	groups, ends := s.Groups.Newest.Load(), s.Ends.Newest.Load()
 	if groups == nil || ends == nil {
 		return nil, errNotSampled

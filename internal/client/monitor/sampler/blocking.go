@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/records/rangeread"
 )
 
@@ -110,7 +111,7 @@ func (s *Sampler) firstRecord(ctx context.Context, p clusterinfo.TopicPartition,
 		return offset, offset < to, nil
 	}
 
-	denial := DenialKey{"Fetch", p.Topic}
+	denial := failure.DenialKey{Request: "Fetch", Resource: p.Topic}
 	if err := cmp.Or(ctx.Err(), s.Denials.Recent(denial, s.Now())); err != nil {
 		return from, false, err
 	}

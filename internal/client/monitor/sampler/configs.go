@@ -33,7 +33,9 @@ func (s *Sampler) describeConfigs(
 ) (map[string][]kmsg.DescribeConfigsResponseResourceConfig, error) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.IncludeSynonyms, req.IncludeDocumentation = full, full
-	key := func(resource string) DenialKey { return DenialKey{"DescribeConfigs " + kind.String(), resource} }
+	key := func(resource string) failure.DenialKey {
+		return failure.DenialKey{Request: "DescribeConfigs " + kind.String(), Resource: resource}
+	}
 
 	var denied error
 	for _, name := range resources {

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brolga-io/brolga/internal/client/failure"
 )
 
 // Every poll lists all groups, but a cluster can have too many to describe them all each time.
@@ -72,7 +74,7 @@ func (s *Sampler) dueGroups(groups *Groups) []string {
 	for _, name := range groups.Names {
 		group := groups.Groups[name]
 		// DESCRIBE on the cluster lists all groups, including those that the user cannot describe.
-		if err := s.Denials.Recent(GroupDenial(name), groups.At); err != nil {
+		if err := s.Denials.Recent(groupDenial(name), groups.At); err != nil {
 			group.err = err
 			continue
 		}
@@ -125,7 +127,7 @@ func (s *Sampler) describeGroups(ctx context.Context, groups, prev *Groups, name
 			}
 			continue // its offsets can still be polled
 		}
-		s.Denials.Record(GroupDenial(name), groups.At, group.err)
+		s.Denials.Record(groupDenial(name), groups.At, group.err)
 	}
 }
 
@@ -153,4 +155,9 @@ func (s *Sampler) CurrentGroups(ctx context.Context, groups *Groups, names ...st
 		s.describeGroups(ctx, current, groups, round)
 	}
 	return current
+}
+
+// groupDenial returns the key for requests that describe a group.
+func groupDenial(group string) failure.DenialKey {
+	return failure.DenialKey{Request: "DescribeGroups", Resource: group}
 }

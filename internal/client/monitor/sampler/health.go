@@ -70,48 +70,6 @@ func (s *Sampler) onProbe(prev, now *Probe) {
 	}
 }
 
-// runWhileWatched polls on demand, and continuously while the cluster has viewers. Unlike run, it does
-// not back off when requests are slow, because that is when the result matters.
-func (p *pollLoop) runWhileWatched(ctx context.Context, now func() time.Time, watched func() bool) {
-	var next <-chan time.Time
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-next:
-		case <-p.wake:
-		}
-
-		p.poll(ctx, now)
-		next = nil
-		if watched() {
-			next = time.After(p.fast)
-		}
-	}
-}
-
-// SampledAt returns the time of the latest result, or the zero time.
-func (p *pollLoop) SampledAt() time.Time {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.at
-}
-
-// sampled reports whether the latest result is at most maxAge old.
-func (p *pollLoop) sampled(now time.Time, maxAge time.Duration) bool {
-	return now.Sub(p.SampledAt()) <= maxAge
-}
-
-// awaitCondition waits until done returns true, the limit has passed or ctx ends.
-func awaitCondition(ctx context.Context, limit time.Duration, done func() bool) {
-	const step = 20 * time.Millisecond
-	for end := time.Now().Add(limit); !done() && time.Now().Before(end); {
-		if sched.Sleep(ctx, step) != nil {
-			return
-		}
-	}
-}
-
 // Observe calls AwaitSamples and returns the input of the health model.
 func (s *Sampler) Observe(ctx context.Context) health.Observations {
 	s.AwaitSamples(ctx)
@@ -135,7 +93,7 @@ func (s *Sampler) AwaitSamples(ctx context.Context) {
 	s.awaitMu.Unlock()
 
 	s.Touch() // after the check, because a fast probe would hide that the other samples are old
-	awaitCondition(ctx, limit, s.hasRecentSamples)
+	sched.Poll(ctx, limit, s.hasRecentSamples)
 }
 
 // hasRecentSamples reports whether waiting any longer would be pointless.
@@ -167,11 +125,11 @@ func (s *Sampler) Diagnose(ctx context.Context) health.Observations {
 	s.startHealth()
 	s.Touch()
 
-	awaitCondition(ctx, limit, func() bool {
+	sched.Poll(ctx, limit, func() bool {
 		return s.hasRecentSamples() && s.Probes.Newest.Load().conclusive(s.Meta.Newest.Load())
 	})
 	s.resampleWithoutDeadSeeds(ctx)
-	awaitCondition(ctx, blockingAfter+3*time.Second, func() bool { // the age of a hidden transaction has to be observed
+	sched.Poll(ctx, blockingAfter+3*time.Second, func() bool { // the age of a hidden transaction has to be observed
 		b := s.Blocked.Newest.Load()
 		return b == nil || !b.undecided
 	})

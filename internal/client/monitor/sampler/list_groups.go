@@ -43,7 +43,7 @@ func (s *Sampler) listGroups(ctx context.Context, groups, prev *Groups) error {
 
 	// Unless it is denied, a missing group keeps its previous state if its coordinator is unavailable or some broker has not responded.
 	for name, err := range missing {
-		s.Denials.Record(GroupDenial(name), groups.At, err)
+		s.Denials.Record(groupDenial(name), groups.At, err)
 		if err == nil {
 			err = failed
 		}
@@ -126,7 +126,7 @@ func (s *Sampler) missingGroups(groups, prev *Groups) []string {
 
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool {
-		return groups.Groups[name] != nil || s.Denials.Recent(GroupDenial(name), groups.At) != nil
+		return groups.Groups[name] != nil || s.Denials.Recent(groupDenial(name), groups.At) != nil
 	})
 }
 

@@ -48,7 +48,7 @@ type ReplicaSize struct{ Bytes, Lag int64 }
 
 // fetchLogDirs requests the log directories of all brokers.
 func (s *Sampler) fetchLogDirs(ctx context.Context, prev *LogDirs) (*LogDirs, error) {
-	key := DenialKey{Request: "DescribeLogDirs"}
+	key := failure.DenialKey{Request: "DescribeLogDirs"}
 	meta := s.Meta.Newest.Load()
 	if prev != nil && len(prev.Sizes) == 0 && s.Denials.Recent(key, s.Now()) != nil {
 		return prev, nil

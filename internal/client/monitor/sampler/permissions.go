@@ -69,7 +69,7 @@ func (s *Sampler) groupOperations(ctx context.Context, name string) Operations {
 	group := s.Groups.Fresh(ctx, s.Now, s.Groups.Interval()).Get(name)
 	switch {
 	case group == nil: // the group is not listed
-	case s.Denials.Recent(GroupDenial(name), s.Now()) != nil:
+	case s.Denials.Recent(groupDenial(name), s.Now()) != nil:
 		return 0 // a request for the group was denied recently
 	case group.Kind == "consumer":
 		req := kmsg.NewPtrConsumerGroupDescribeRequest()

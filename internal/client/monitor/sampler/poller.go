@@ -231,3 +231,35 @@ func (p *pollLoop) Problem() error {
 
 // LiveAge is the target maximum age of the data on a page.
 const LiveAge = time.Second
+
+// runWhileWatched polls on demand, and continuously while the cluster has viewers. Unlike run, it does
+// not back off when requests are slow, because that is when the result matters.
+func (p *pollLoop) runWhileWatched(ctx context.Context, now func() time.Time, watched func() bool) {
+	var next <-chan time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-next:
+		case <-p.wake:
+		}
+
+		p.poll(ctx, now)
+		next = nil
+		if watched() {
+			next = time.After(p.fast)
+		}
+	}
+}
+
+// SampledAt returns the time of the latest result, or the zero time.
+func (p *pollLoop) SampledAt() time.Time {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.at
+}
+
+// sampled reports whether the latest result is at most maxAge old.
+func (p *pollLoop) sampled(now time.Time, maxAge time.Duration) bool {
+	return now.Sub(p.SampledAt()) <= maxAge
+}

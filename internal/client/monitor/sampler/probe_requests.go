@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/connpool"
@@ -72,7 +73,7 @@ func (e *endpoint) probe(ctx context.Context, s *Sampler) {
 			if err := callIfSupported(ctx, e.broker, adminapi.ReplicaStatusOperation, &e.replicas); err != nil {
 				return err
 			}
-			err := s.unlessDenied(DenialKey{"DescribeLogDirs", e.address}, func() error { return e.describeLogDirs(ctx, s) })
+			err := s.Denials.UnlessDenied(failure.DenialKey{Request: "DescribeLogDirs", Resource: e.address}, s.Now, func() error { return e.describeLogDirs(ctx, s) })
 			e.dirsHidden = failure.Hidden(err)
 			if e.dirsHidden {
 				e.dirs, e.dirsAt = nil, s.Now()
@@ -93,7 +94,7 @@ func (e *endpoint) probe(ctx context.Context, s *Sampler) {
 
 // checkController determines whether the broker can reach an active controller.
 func (e *endpoint) checkController(ctx context.Context, s *Sampler, retry bool) {
-	err := s.unlessDenied(DenialKey{"DescribeQuorum", e.address}, func() error {
+	err := s.Denials.UnlessDenied(failure.DenialKey{Request: "DescribeQuorum", Resource: e.address}, s.Now, func() error {
 		return attempt(ctx, retry, func(ctx context.Context) error { return e.describeQuorum(ctx, s) })
 	})
 
@@ -170,7 +171,7 @@ func (e *endpoint) describeCluster(ctx context.Context, s *Sampler) error {
 		e.describeDenied = reported && operations&(1<<auth.Describe) == 0
 		e.configsDenied = reported && operations&(1<<auth.DescribeConfigs) == 0
 		if e.describeDenied {
-			e.deniedUntil = s.Now().Add(DeniedPause)
+			e.deniedUntil = s.Now().Add(failure.DeniedPause)
 		}
 	}
 	return nil
@@ -209,7 +210,7 @@ func (e *endpoint) describeLogDirs(ctx context.Context, s *Sampler) error {
 	resp, err := req.RequestWith(ctx, connpool.Optional(e.broker.Request))
 	if err == nil && resp.ErrorCode == 0 && len(resp.Dirs) == 0 {
 		// The broker either hides its directories, or lists only those of the requested partitions.
-		awaitCondition(ctx, probeTimeout/2, func() bool { return s.Meta.Newest.Load() != nil })
+		sched.Poll(ctx, probeTimeout/2, func() bool { return s.Meta.Newest.Load() != nil })
 		if m := s.Meta.Newest.Load(); m != nil && m.Partitions > 0 {
 			resp, err = kmsg.NewPtrDescribeLogDirsRequest().RequestWith(ctx, connpool.Optional(e.broker.Request))
 		}

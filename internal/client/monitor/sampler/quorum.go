@@ -48,7 +48,7 @@ func (s *Sampler) activeController(ctx context.Context, meta *kmsg.MetadataRespo
 		return p.quorum().Value.Leader
 	}
 
-	key := DenialKey{Request: "DescribeQuorum"}
+	key := failure.DenialKey{Request: "DescribeQuorum"}
 	if s.Denials.Recent(key, s.Now()) != nil {
 		return -1
 	}

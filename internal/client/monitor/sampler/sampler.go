@@ -33,7 +33,7 @@ type Sampler struct {
 	Published        *Poller[Published]
 	TopicConfigs     *TopicConfigs
 	Store            *history.Store // shared with the Collector; read it with Viewer
-	Denials          Denials
+	Denials          failure.Denials
 	Changes          atomic.Int64 // incremented on every update
 
 	healthPollers

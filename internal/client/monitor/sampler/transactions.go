@@ -224,7 +224,7 @@ type openProducer struct {
 func (s *Sampler) findOpenProducers(ctx context.Context, stableOffsets map[clusterinfo.TopicPartition]int64) []openProducer {
 	partitions := make([]clusterinfo.TopicPartition, 0, len(stableOffsets))
 	for p := range stableOffsets {
-		if s.Denials.Recent(DenialKey{"DescribeProducers", p.Topic}, s.Now()) == nil {
+		if s.Denials.Recent(failure.DenialKey{Request: "DescribeProducers", Resource: p.Topic}, s.Now()) == nil {
 			partitions = append(partitions, p)
 		}
 	}
@@ -256,7 +256,7 @@ func (s *Sampler) findOpenProducers(ctx context.Context, stableOffsets map[clust
 func (s *Sampler) appendOpen(open []openProducer, resp *kmsg.DescribeProducersResponse) []openProducer {
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
-			s.Denials.Record(DenialKey{"DescribeProducers", t.Topic}, s.Now(), kerr.ErrorForCode(p.ErrorCode))
+			s.Denials.Record(failure.DenialKey{Request: "DescribeProducers", Resource: t.Topic}, s.Now(), kerr.ErrorForCode(p.ErrorCode))
 			for _, producer := range p.ActiveProducers {
 				if producer.CurrentTxnStartOffset >= 0 {
 					txn := HangingTransaction{
@@ -373,7 +373,7 @@ func (s *Sampler) findHangingIDs(ctx context.Context, transactions *Transactions
 
 // mayHideIDs is false only if the cluster is known to have no authorizer.
 func (s *Sampler) mayHideIDs(ctx context.Context) bool {
-	err := s.unlessDenied(DenialKey{Request: "DescribeAcls"}, func() error {
+	err := s.Denials.UnlessDenied(failure.DenialKey{Request: "DescribeAcls"}, s.Now, func() error {
 		secured, err := connpool.HasAuthorizer(ctx, connpool.Optional(s.RequestAny))
 		if secured {
 			return kerr.ClusterAuthorizationFailed // pauses the requests, which the broker may log as denied

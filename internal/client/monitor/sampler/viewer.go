@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
@@ -138,7 +139,7 @@ func (s *Sampler) fetchGrants(ctx context.Context, prev *grants) (*grants, error
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	// due reports whether a name must be checked, and gives it an entry in the new map: a recent denial, or one that allows nothing yet.
 	due := func(name string, before, now map[string]grant) bool {
-		if denied := before[name].deniedAt; next.at.Sub(denied) < DeniedPause {
+		if denied := before[name].deniedAt; next.at.Sub(denied) < failure.DeniedPause {
 			now[name] = before[name]
 			return false
 		}

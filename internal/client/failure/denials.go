@@ -1,19 +1,17 @@
-package sampler
+package failure
 
 import (
 	"errors"
 	"maps"
 	"sync"
 	"time"
-
-	"github.com/brolga-io/brolga/internal/client/failure"
 )
 
-// DeniedPause is how long a poll is suspended after an authorization failure. Brokers log every
+// DeniedPause is how long a poll is suspended after an authorization  Brokers log every
 // denial, and repeated ones would bury those that operators need to see.
 const DeniedPause = 5 * time.Minute
 
-// withheldPause is the same for failure.ErrWithheld. It is short, because a faulty network can also close connections.
+// withheldPause is the same for ErrWithheld. It is short, because a faulty network can also close connections.
 const withheldPause = 30 * time.Second
 
 // maxDenials bounds the memory of Denials.
@@ -28,9 +26,6 @@ type Denials struct {
 
 // DenialKey identifies a request and the resource that it was denied on.
 type DenialKey struct{ Request, Resource string }
-
-// GroupDenial returns the key for requests that describe a group.
-func GroupDenial(group string) DenialKey { return DenialKey{"DescribeGroups", group} }
 
 type denial struct {
 	err   error
@@ -47,12 +42,12 @@ func (d *Denials) Recent(key DenialKey, now time.Time) error {
 	return nil
 }
 
-// Record remembers err if it is an authorization failure or failure.ErrWithheld.
+// Record remembers err if it is an authorization failure or ErrWithheld.
 func (d *Denials) Record(key DenialKey, now time.Time, err error) {
 	pause := DeniedPause
-	if errors.Is(err, failure.ErrWithheld) {
+	if errors.Is(err, ErrWithheld) {
 		pause = withheldPause
-	} else if !failure.Denied(err) {
+	} else if !Denied(err) {
 		return
 	}
 
@@ -68,12 +63,12 @@ func (d *Denials) Record(key DenialKey, now time.Time, err error) {
 	d.recent[key] = denial{err, now.Add(pause)}
 }
 
-// unlessDenied calls request and records its error, or returns the error of a recent denial.
-func (s *Sampler) unlessDenied(key DenialKey, request func() error) error {
-	err := s.Denials.Recent(key, s.Now())
+// UnlessDenied calls request and records its error, or returns the error of a recent denial.
+func (d *Denials) UnlessDenied(key DenialKey, now func() time.Time, request func() error) error {
+	err := d.Recent(key, now())
 	if err == nil {
 		err = request()
-		s.Denials.Record(key, s.Now(), err)
+		d.Record(key, now(), err)
 	}
 	return err
 }
