@@ -109,7 +109,7 @@ func (a *ConnectionArgs) awaitOutage(ctx context.Context, failed *atomic.Bool) *
 		cluster.Touch() // keeps the sampler at its fast rate
 		// This is read before the outage, so that the probe that it has seen is also evaluated.
 		last := failed.Load() && cluster.Probes.Newest.Load() != nil
-		finding := cluster.Outage(health.NoQuorum, health.BrokerIsolated, health.StorageUnavailable)
+		finding := cluster.Health().Outage(health.NoQuorum, health.BrokerIsolated, health.StorageUnavailable)
 		if finding != nil || last || sched.Sleep(ctx, 100*time.Millisecond) != nil {
 			return finding
 		}

@@ -27,7 +27,7 @@ func (c *call) listBrokers() (view.BrokerList, error) {
 		return view.BrokerList{}, err
 	}
 
-	return view.BrokerList{Brokers: cluster.brokerRows(m), Controller: cluster.ActiveController(m), ClusterID: m.ClusterID,
+	return view.BrokerList{Brokers: cluster.brokerRows(m), Controller: cluster.Health().ActiveController(m), ClusterID: m.ClusterID,
 		Version: cluster.VersionGuess(), AsOf: jsontype.Millis(m.At.UnixMilli())}, nil
 }
 
@@ -46,7 +46,7 @@ func (k *cluster) brokerRows(meta *clusterinfo.Metadata) []view.BrokerRow {
 	for i, tile := range tiles {
 		row := view.BrokerRow{BrokerTile: tile, FreeBytes: -1, TotalBytes: -1, FollowerDelay: -1}
 		if tile.State != view.BrokerState(health.StateDown) { // the leaders remember its delay from before it stopped
-			row.FollowerDelay = jsontype.Millis(k.FollowerDelayMs(tile.ID))
+			row.FollowerDelay = jsontype.Millis(k.Health().FollowerDelayMs(tile.ID))
 		}
 		if leaders > 0 {
 			row.LeaderShare = float64(tile.Leaders) / float64(leaders)

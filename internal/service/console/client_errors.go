@@ -35,13 +35,13 @@ func (c *call) listClientErrors(q view.DenialQuery) (view.DenialList, error) {
 	// The page of every topic and group asks, which must not cause a denial each time.
 	if q.Topic != "" || q.Group != "" {
 		c.cluster.AwaitSamples(c)
-		if c.cluster.ClientErrors(time.Minute).At.IsZero() {
+		if c.cluster.Health().ClientErrors(time.Minute).At.IsZero() {
 			return view.DenialList{Warnings: []string{"No broker reports client errors to you."}}, nil
 		}
 	}
 
 	// Without a controller, the request would hold up the others on its connection.
-	hasController := c.cluster.ObserveBrokers().Quorum.Value.Leader >= 0
+	hasController := c.cluster.Health().ObserveBrokers().Quorum.Value.Leader >= 0
 	return c.collectClientErrors(q, adminapi.ClientErrorsQuery{AllErrors: true, Controller: hasController})
 }
 

@@ -40,9 +40,9 @@ func (k *cluster) row() view.Cluster {
 	}
 
 	if m := k.Meta.Newest.Load(); m != nil {
-		row.ClusterID, row.Brokers, row.Topics = m.ClusterID, k.OnlineBrokers(m), len(m.Names)-m.Internal
+		row.ClusterID, row.Brokers, row.Topics = m.ClusterID, k.Health().OnlineBrokers(m), len(m.Names)-m.Internal
 		row.Partitions = m.Partitions - m.InternalPartitions
-		if r := health.Evaluate(k.ObserveBrokers()); row.Status == sampler.StatusOnline && r.Critical() {
+		if r := health.Evaluate(k.Health().ObserveBrokers()); row.Status == sampler.StatusOnline && r.Critical() {
 			row.Status, row.Problem = sampler.StatusDegraded, r.Summary
 		}
 	}

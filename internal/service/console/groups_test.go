@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/monitor/healthcheck"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/model/health"
@@ -112,6 +113,7 @@ func TestWhy(t *testing.T) {
 		Options: ClusterOptions{Bootstrap: []string{"x:1"}}, Meta: &sampler.Poller[clusterinfo.Metadata]{},
 		Published: &sampler.Poller[sampler.Published]{}, Pool: &connpool.Pool{},
 	}, nil)}
+	k.Incidents = healthcheck.NewIncidents(time.Now)
 	k.Meta.Newest.Store(&clusterinfo.Metadata{
 		Topics: map[string]*clusterinfo.Topic{"t": {Name: "t", Partitions: []clusterinfo.Partition{{Leader: 1}, {Leader: 1}, {Leader: -1}}}},
 	})

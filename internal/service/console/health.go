@@ -64,7 +64,7 @@ func (k *cluster) verdict(report health.Report) view.Verdict {
 
 	bootstrap := k.workingBootstrap(report)
 	for _, f := range report.Cards() {
-		if cause := report.Find(f.CausedBy); cause != nil && !f.Since.IsZero() && f.Since.Before(k.Since(*cause).Add(-time.Minute)) {
+		if cause := report.Find(f.CausedBy); cause != nil && !f.Since.IsZero() && f.Since.Before(k.Incidents.Since(*cause).Add(-time.Minute)) {
 			f.CausedBy = "" // it began well before its supposed cause
 		}
 		result.Findings = append(result.Findings, k.finding(f, bootstrap))
@@ -81,7 +81,7 @@ func (k *cluster) finding(finding health.Finding, bootstrap []string) manage.Fin
 	result := manage.Finding{Status: history.LevelWarning, Code: string(finding.Name), Brief: finding.Title(),
 		Sentence: finding.Cause, Fix: finding.Remedy,
 		Topic: cmp.Or(finding.Topics...), Group: cmp.Or(finding.Groups...), Producer: (*jsontype.Int64)(finding.Producer),
-		Since: new(jsontype.Millis(k.Since(finding).UnixMilli())), CausedBy: string(finding.CausedBy), Waiting: waitingViews(finding.Waits)}
+		Since: new(jsontype.Millis(k.Incidents.Since(finding).UnixMilli())), CausedBy: string(finding.CausedBy), Waiting: waitingViews(finding.Waits)}
 	switch finding.Name.Severity() {
 	case health.Critical:
 		result.Status = history.LevelBad

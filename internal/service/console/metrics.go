@@ -47,7 +47,7 @@ func (s *Server) RegisterMetrics(registry prometheus.Registerer) error {
 		switch {
 		case cluster.Source == sampler.SourceAdded: // not exported
 		case s.isCollected(cluster):
-			observed := metrics.ObservedCluster{Lags: cluster.Collecting().Lags, Findings: cluster.Collecting().Findings}
+			observed := metrics.ObservedCluster{Lags: cluster.Collecting().Lags, Findings: cluster.Incidents.Findings}
 			prometheus.WrapRegistererWith(prometheus.Labels{"cluster": cluster.ID}, registry).MustRegister(observed)
 		default:
 			return fmt.Errorf("cluster %s requires --history-config, because the console has no identity of its own there", cluster.Name)

@@ -66,7 +66,7 @@ func (c *call) serveUnlessOutage() error {
 func (k *cluster) nameOutage(ctx context.Context, err error) error {
 	if f, _ := failure.Explain(err); f.Status >= http.StatusBadGateway {
 		k.AwaitProbe(ctx)
-		if outage := k.Outage(health.NoQuorum, health.StorageUnavailable); outage != nil {
+		if outage := k.Health().Outage(health.NoQuorum, health.StorageUnavailable); outage != nil {
 			named := *f
 			named.Message, named.Hint = f.Message+" "+outage.Title()+". "+outage.Cause, outage.Remedy
 			return &named

@@ -68,10 +68,10 @@ func (c *call) overview() (view.Overview, error) {
 
 	const newest = 20
 	result.Events = cluster.Store.Events(c.viewer(cluster), cluster.Now(), history.EventQuery{Limit: newest}).Events
-	result.FailingClients = cluster.ClientErrors(30 * time.Second).Failing
+	result.FailingClients = cluster.Health().ClientErrors(30 * time.Second).Failing
 
 	result.FirstRun = result.Topics == 0
-	result.Verdict, result.Controller = cluster.verdict(report), cluster.ActiveController(meta)
+	result.Verdict, result.Controller = cluster.verdict(report), cluster.Health().ActiveController(meta)
 	cluster.markOverview(meta, report, &result)
 	return result, nil
 }

@@ -2,6 +2,7 @@ package console
 
 import (
 	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/monitor/healthcheck"
 	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
@@ -12,7 +13,7 @@ func (k *cluster) quorumCommand() string {
 }
 
 func (c *call) quorum() (view.Quorum, error) {
-	resp, partition, err := c.cluster.DescribeQuorum(c)
+	resp, partition, err := healthcheck.DescribeQuorum(c, c.cluster.RequestAny)
 	if err != nil {
 		return view.Quorum{}, err
 	}

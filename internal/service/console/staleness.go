@@ -91,9 +91,9 @@ func (k *cluster) markHistory(h *history.ClusterHistory) {
 
 // markBroker replaces the state in the metadata by the observed one.
 func (k *cluster) markBroker(f *sampler.Freshness, b clusterinfo.Broker, tile *view.BrokerTile) {
-	state := k.BrokerState(b)
+	state := k.Health().BrokerState(b)
 	tile.State, tile.Online = view.BrokerState(state), state == health.StateOnline
-	tile.Controller = b.ID == k.ActiveController(k.Meta.Newest.Load())
+	tile.Controller = b.ID == k.Health().ActiveController(k.Meta.Newest.Load())
 	if f.Sizes(b.ID).Stale {
 		tile.Bytes = -1
 	}

@@ -302,7 +302,7 @@ func (k *cluster) state() clusterState {
 	if m == nil {
 		return clusterState{}
 	}
-	return clusterState{metadata: m, online: k.OnlineBrokers(m), controller: k.ActiveController(m)}
+	return clusterState{metadata: m, online: k.Health().OnlineBrokers(m), controller: k.Health().ActiveController(m)}
 }
 
 // minUpdateInterval throttles the views that iterate over all topics of a large cluster.

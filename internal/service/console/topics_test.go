@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
+	"github.com/brolga-io/brolga/internal/client/monitor/healthcheck"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/service/console/view"
@@ -113,7 +114,7 @@ func clusterWithTopics(n int) (*cluster, *clusterinfo.Metadata) {
 			Meta: &sampler.Poller[clusterinfo.Metadata]{}, Now: time.Now, Pool: &connpool.Pool{},
 		}, nil),
 	}
-	k.Probes = &sampler.Poller[sampler.Probe]{}
+	k.Probes = &sampler.Poller[healthcheck.Probe]{}
 	k.Ends.Newest.Store(e)
 	k.LogDirs.Newest.Store(d)
 	return k, m

@@ -42,7 +42,7 @@ func (d *doctor) observe(s *sampler.Sampler) string {
 	if b := &d.observed.Brokers.Value; b.Unreachable != nil && b.Unreachable.Kind != health.FailedCertificate {
 		b.Unreachable = cmp.Or(<-rejection, b.Unreachable)
 	}
-	return s.RespondingBootstrap()
+	return s.Health().Probe.FirstResponding(s.Bootstrap)
 }
 
 // skipUnavailableBrokers excludes the brokers that cannot respond from the checks of routes, which

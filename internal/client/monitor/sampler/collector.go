@@ -10,6 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/client/monitor/notify"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // Collector intervals. The sampling intervals grow with the number of partitions, up to maxSampleInterval.
@@ -134,6 +136,18 @@ func (s *Sampler) runSamples(ctx context.Context) {
 			timer.Reset(s.sampleInterval())
 		}
 	}
+}
+
+// recordIncidents evaluates the health model, whether or not a page is open, for the Notifier and the Incidents.
+func (s *Sampler) recordIncidents(ctx context.Context) {
+	s.AwaitRefresh(ctx, s.Probes)
+	observed := s.observations(ctx)
+	report := health.Evaluate(observed)
+
+	if s.Notifier != nil {
+		s.Notifier.Observe(notify.Sample{Observations: observed, Report: report, ClusterID: s.ClusterID()})
+	}
+	s.Store.AddBatch(s.Incidents.Record(observed, report))
 }
 
 // snapshot holds the responses that one sample is computed from. A part is nil if its request failed.

@@ -1,5 +1,5 @@
 // Package sampler polls a cluster over the Kafka protocol and caches its metadata, offsets, groups, transactions and log
-// directories. It computes each group's lag, and derives the findings of package health. It needs no console: Open and Start are enough.
+// directories. It computes each group's lag, and runs the probes of package healthcheck. It needs no console: Open and Start are enough.
 //
 // # Polling
 //

@@ -7,25 +7,24 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/brolga-io/brolga/internal/client/monitor/healthcheck"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/metrics"
 )
-
-// maxExportAge is the age from which a sample is not exported. It allows for the long intervals of a large cluster without viewers.
-const maxExportAge = 3 * maxSampleInterval
 
 // Lags returns the lag of every group in each topic for which it has committed offsets, or false if there is no recent sample. A lag
 // is -1 if it is unknown or outdated in any partition.
 func (s *Sampler) Lags() (all []metrics.GroupLag, ok bool) {
 	groups, allEnds, now := s.Groups.Newest.Load(), s.Ends.Newest.Load(), s.Now()
-	if groups == nil || allEnds == nil || !s.Groups.sampled(now, maxExportAge) || !s.Ends.sampled(now, maxExportAge) {
+	recent := s.Groups.sampled(now, healthcheck.MaxExportAge) && s.Ends.sampled(now, healthcheck.MaxExportAge)
+	if groups == nil || allEnds == nil || !recent {
 		return nil, false
 	}
 
 	for _, name := range groups.Names {
 		group := groups.Groups[name]
 		lags := map[string]int64{}
-		current := group.err == nil && now.Sub(group.At) <= idleGroupInterval+maxExportAge
+		current := group.err == nil && now.Sub(group.At) <= idleGroupInterval+healthcheck.MaxExportAge
 		for p, c := range group.Commits {
 			ends := allEnds.Get(p.Topic, p.Partition)
 			lag, known := c.Lag(ends)
@@ -43,18 +42,6 @@ func (s *Sampler) Lags() (all []metrics.GroupLag, ok bool) {
 	return all, true
 }
 
-// Findings returns the findings of the collector's latest sample. It omits those that could not be determined.
-func (s *Sampler) Findings() []metrics.Finding {
-	o := &s.onsets
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if s.Now().Sub(o.reportedAt) > maxExportAge {
-		return nil
-	}
-
-	return o.report.Metrics()
-}
-
 // IsLagExporter reports whether a broker is the one that exports the lag of groups, so that a sum over all nodes counts each group once.
 // That is the broker that has been watching the longest, because it knows the waits best, and a restart of another changes nothing.
 func (s *Sampler) IsLagExporter(broker int32) bool {
@@ -68,7 +55,7 @@ func (s *Sampler) IsLagExporter(broker int32) bool {
 		sinceMs int64
 	}
 
-	ctx, cancel := context.WithTimeout(s.ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(s.ctx, healthcheck.Timeout)
 	defer cancel()
 
 	candidates := make([]candidate, len(meta.Brokers))
@@ -76,9 +63,10 @@ func (s *Sampler) IsLagExporter(broker int32) bool {
 	for i, b := range meta.Brokers {
 		if b.Online {
 			requests.Go(func() {
-				var export adminapi.LagExport
-				_ = callIfSupported(ctx, s.Client.Broker(int(b.ID)), adminapi.LagExportOperation, &export) // a failed broker is replaced
-				candidates[i] = candidate{b.ID, export.SinceMs}
+				export, err := adminapi.Call[adminapi.LagExport](ctx, s.Client.Broker(int(b.ID)), adminapi.LagExportOperation, nil)
+				if err == nil {
+					candidates[i] = candidate{b.ID, export.SinceMs}
+				}
 			})
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/monitor/healthcheck"
 	"github.com/brolga-io/brolga/internal/model/health"
 )
 
@@ -40,13 +41,8 @@ type Freshness struct {
 // Freshness returns the current freshness of the cluster's samples.
 func (s *Sampler) Freshness() *Freshness {
 	f := &Freshness{sampler: s, now: s.Now(), meta: s.Meta.Newest.Load(), ends: s.Ends.Newest.Load(), endsAt: s.Ends.SampledAt()}
-	if probe := s.Probes.Newest.Load(); probe != nil && f.now.Sub(probe.At) <= maxProbeAge {
-		f.silent = map[int32]time.Time{}
-		for _, e := range probe.endpoints {
-			if e.err != nil && e.id != unknownBroker {
-				f.silent[e.id] = e.failingSince
-			}
-		}
+	if probe := s.Health().CurrentProbe(); probe != nil {
+		f.silent = probe.Silent()
 	}
 	return f
 }
@@ -76,7 +72,7 @@ func (f *Freshness) Interrupted() bool {
 func (f *Freshness) Metadata(r health.Report) Staleness {
 	s := f.age(f.sampler.Meta.SampledAt())
 	if p := f.sampler.Probes.Newest.Load(); p != nil && (r.Find(health.NoQuorum) != nil || r.Find(health.ClusterUnreachable) != nil) {
-		s = s.With(Staleness{true, p.lastQuorum})
+		s = s.With(Staleness{true, p.LastQuorum})
 	}
 	return s
 }
@@ -164,7 +160,7 @@ func (f *Freshness) Lag(g *Group) Staleness {
 
 // Sizes returns the staleness of the log sizes of a broker.
 func (f *Freshness) Sizes(broker int32) Staleness {
-	if at := f.sampler.LogDirs.SampledAt(); f.now.Sub(at) > maxSampleAge+f.sampler.LogDirs.Interval() {
+	if at := f.sampler.LogDirs.SampledAt(); f.now.Sub(at) > healthcheck.MaxSampleAge+f.sampler.LogDirs.Interval() {
 		return Staleness{true, at}
 	}
 	return f.broker(broker)

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/monitor/healthcheck"
 )
 
 // FetchMetadata requests the metadata of all topics from any broker.
@@ -48,7 +49,7 @@ func (s *Sampler) newMetadata(resp *kmsg.MetadataResponse, prev *clusterinfo.Met
 	slices.Sort(meta.Names)
 	slices.Sort(meta.Degraded)
 
-	addBrokers(meta, resp, prev, s.Probes.Newest.Load())
+	addBrokers(meta, resp, prev, s.Health().CurrentProbe())
 	return meta
 }
 
@@ -88,7 +89,7 @@ func addTopic(m *clusterinfo.Metadata, t *clusterinfo.Topic) {
 
 // addBrokers adds the brokers in the response as online. Brokers that still host replicas or are still registered are
 // added as offline. If the registrations are unknown, the brokers that were seen before are added instead.
-func addBrokers(meta *clusterinfo.Metadata, resp *kmsg.MetadataResponse, prev *clusterinfo.Metadata, probe *Probe) {
+func addBrokers(meta *clusterinfo.Metadata, resp *kmsg.MetadataResponse, prev *clusterinfo.Metadata, probe *healthcheck.Probe) {
 	known := map[int32]clusterinfo.Broker{}
 	for _, t := range meta.Topics {
 		for _, p := range t.Partitions {
@@ -100,7 +101,7 @@ func addBrokers(meta *clusterinfo.Metadata, resp *kmsg.MetadataResponse, prev *c
 
 	var others []clusterinfo.Broker
 	switch {
-	case probe != nil && probe.Registered != nil && meta.At.Sub(probe.At) <= maxProbeAge:
+	case probe != nil && probe.Registered != nil:
 		others = probe.Registered
 	case prev != nil && prev.ClusterID == meta.ClusterID:
 		others = prev.Brokers

@@ -5,32 +5,15 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/client/monitor/healthcheck"
 	"github.com/brolga-io/brolga/internal/model/health"
 )
 
-// Outage returns the first of the named findings that the latest probe supports, or nil. It sends no requests.
-func (s *Sampler) Outage(names ...health.Name) *health.Finding {
-	p := s.Probes.Newest.Load()
-	if p == nil {
-		return nil
-	}
-
-	o := s.observeBrokers(p, s.Meta.Newest.Load())
-	o.ObjectStores = p.objectStores()
-	report := health.Evaluate(o)
-	for _, name := range names {
-		if f := report.Find(name); f != nil {
-			return f
-		}
-	}
-	return nil
-}
-
-// AwaitOutage keeps the probes running until Outage returns a finding. It returns nil if ctx ends first.
+// AwaitOutage keeps the probes running until there is one of the named outages. It returns nil if ctx ends first.
 func (s *Sampler) AwaitOutage(ctx context.Context, names ...health.Name) *health.Finding {
 	for {
 		s.Touch()
-		if f := s.Outage(names...); f != nil || sched.Sleep(ctx, 200*time.Millisecond) != nil {
+		if f := s.Health().Outage(names...); f != nil || sched.Sleep(ctx, 200*time.Millisecond) != nil {
 			return f
 		}
 	}
@@ -39,14 +22,14 @@ func (s *Sampler) AwaitOutage(ctx context.Context, names ...health.Name) *health
 // AwaitProbe waits briefly for a recent probe, because the probes pause while nobody uses the console.
 func (s *Sampler) AwaitProbe(ctx context.Context) {
 	const recent = 3 * time.Second
-	ctx, cancel := context.WithTimeout(ctx, 3*probeTimeout) // allows for a request that times out and its retry
+	ctx, cancel := context.WithTimeout(ctx, 3*healthcheck.Timeout) // allows for a request that times out and its retry
 	defer cancel()
 	for !s.Probes.sampled(s.Now(), recent) && sched.Sleep(ctx, 50*time.Millisecond) == nil {
 		s.Touch()
 	}
 }
 
-// StartProbes starts only the part of Start that Outage needs.
+// StartProbes starts only the part of Start that healthcheck.Snapshot.Outage needs.
 func (s *Sampler) StartProbes() {
 	s.running.Go(func() {
 		defer s.prober.Close()

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/monitor/healthcheck"
 )
 
 // explainMissingReplicas sets Partition.Adding and Partition.CaughtUp in metadata that has not been published yet. If a request fails,
@@ -13,7 +14,7 @@ import (
 func explainMissingReplicas(ctx context.Context, meta *clusterinfo.Metadata,
 	request func(context.Context, kmsg.Request) (kmsg.Response, error),
 ) {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, healthcheck.Timeout)
 	defer cancel()
 
 	// Later responses can have topics and partitions that the metadata lacks. Those get a partition that is thrown away.

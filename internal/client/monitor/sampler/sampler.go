@@ -176,7 +176,9 @@ func (s *Sampler) Touch() {
 		s.Groups.PollNow()
 		s.LogDirs.PollNow()
 		s.BrokerMetrics.PollNow()
-		s.wakeHealth()
+		s.Probes.PollNow()
+		s.Blocked.PollNow()
+		s.connectors.PollNow()
 	}
 }
 

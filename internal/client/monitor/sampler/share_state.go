@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/monitor/healthcheck"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -172,7 +173,7 @@ func (s *Sampler) addQueues(ctx context.Context, groups *Groups, names []string)
 		}
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, 2*probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 2*healthcheck.Timeout)
 	defer cancel()
 	var mu sync.Mutex
 	var requests sync.WaitGroup

@@ -1,4 +1,4 @@
-package sampler
+package healthcheck
 
 import (
 	"testing"
@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/model/health"
 )
 
@@ -19,29 +20,21 @@ func TestVoterIsNotReportedByTheFirstProbeOfAnEpoch(t *testing.T) {
 		},
 	}}}
 	for _, p.newEpoch = range []bool{true, false} {
-		reported := health.Evaluate(health.Observations{Now: now, Quorum: p.quorum()}).Find(health.ControllerDown) != nil
-		if conclusive := p.conclusive(nil); reported == p.newEpoch || conclusive == p.newEpoch {
+		reported := health.Evaluate(health.Observations{Now: now, Quorum: p.Quorum()}).Find(health.ControllerDown) != nil
+		if conclusive := p.Conclusive(nil); reported == p.newEpoch || conclusive == p.newEpoch {
 			t.Errorf("first probe: %t, reported: %t, conclusive: %t", p.newEpoch, reported, conclusive)
 		}
 	}
 }
 
-// The first probe can finish between reading its result and reading its time.
-func TestProbeTimeWithoutResultIsNotASample(t *testing.T) {
-	s := &Sampler{Now: time.Now}
-	s.Probes = &Poller[Probe]{pollLoop: pollLoop{at: time.Now()}}
-	if s.hasRecentSamples() {
-		t.Error("a missing probe counts as a recent sample")
-	}
-}
-
 func TestOfflineBrokerDoesNotTakeTheAddressOfBrokerZero(t *testing.T) {
-	f := newGroupFixture(t)
 	online := clusterinfo.Broker{ID: 0, Host: "localhost", Port: 1, Online: true}
 	offline := clusterinfo.Broker{ID: 1, Host: "localhost", Port: 1}
-	f.Meta.Newest.Store(&clusterinfo.Metadata{Brokers: []clusterinfo.Broker{online, offline}})
+	meta := &clusterinfo.Metadata{Brokers: []clusterinfo.Broker{online, offline}}
+	prober := &Prober{Pool: &connpool.Pool{}, Metadata: func() *clusterinfo.Metadata { return meta }, Now: time.Now}
+	defer prober.Close()
 
-	probe, err := f.probeAll(t.Context(), &Probe{}, func(*endpoint) {})
+	probe, err := prober.probeAll(t.Context(), &Probe{}, func(*endpoint) {})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,20 +1,17 @@
-package sampler
+package healthcheck
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"maps"
-	"net"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
-	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/health"
@@ -29,8 +26,8 @@ type Probe struct {
 	endpoints  map[string]*endpoint // by address
 	// source is the responding endpoint with the most reliable view of the cluster, or nil.
 	source *endpoint
-	// lastQuorum is the time of the latest probe that found the metadata to be current, or the zero time.
-	lastQuorum time.Time
+	// LastQuorum is the time of the latest probe that found the metadata to be current, or the zero time.
+	LastQuorum time.Time
 	// newEpoch is set if the previous probe had not seen the current leader epoch of the quorum.
 	newEpoch bool
 	// ClientErrors is sampled less often than the rest.
@@ -39,110 +36,6 @@ type Probe struct {
 
 // unknownBroker is the ID of a bootstrap address that no broker advertises.
 const unknownBroker = -1
-
-// probeTimeout is the timeout for one request of a probe. A request is retried once before an endpoint
-// that was healthy is considered to have failed.
-const probeTimeout = connpool.DirectTimeout
-
-// fetchProbe contacts all brokers and bootstrap servers.
-func (s *Sampler) fetchProbe(ctx context.Context, prev *Probe) (_ *Probe, err error) {
-	if prev == nil {
-		// Discover the brokers first, so that the timeouts of all of them overlap.
-		prev, err = s.probeAll(ctx, &Probe{}, func(e *endpoint) { e.ping(ctx, s, false) })
-		if err != nil {
-			return nil, err
-		}
-	}
-
-	probe, err := s.probeAll(ctx, prev, func(e *endpoint) { e.probe(ctx, s) })
-	if err != nil {
-		return nil, err
-	}
-
-	if probe.hasNewTimeout(prev) {
-		// The other responses are as old as the timeout. By now an election would be complete, and the
-		// controller knows whether the unresponsive broker is still in contact with it.
-		probe.checkEndpoints(s, func(e *endpoint) {
-			if e.responds() && e.leaderClock() > 0 {
-				e.checkController(ctx, s, false)
-			}
-		})
-	}
-
-	probe.newEpoch = probe.source != nil && (prev.source == nil || prev.source.quorum.LeaderEpoch != probe.source.quorum.LeaderEpoch)
-	if probe.source != nil && !probe.source.noController {
-		probe.lastQuorum = probe.At
-		s.avoidIsolatedBrokers(probe)
-	}
-
-	probe.ClientErrors = prev.ClientErrors
-	// Client errors are normally sampled at the slow interval, but with each probe while a broker does not respond.
-	outage := slices.ContainsFunc(probe.sortedEndpoints(), func(e *endpoint) bool { return e.id != unknownBroker && !e.responds() })
-	if outage || probe.At.Sub(probe.ClientErrors.At) >= slowProbeInterval {
-		probe.ClientErrors = s.fetchClientErrors(ctx, probe)
-	}
-	return probe, ctx.Err()
-}
-
-// hasNewTimeout reports whether an endpoint has timed out that was responding, or not yet known, in the previous probe.
-func (p *Probe) hasNewTimeout(prev *Probe) bool {
-	for address, e := range p.endpoints {
-		if was := prev.endpoints[address]; isTimeout(e.err) && (was == nil || was.responds()) {
-			return true
-		}
-	}
-	return false
-}
-
-// probeAll concurrently calls check with a copy of the previous result of each address.
-func (s *Sampler) probeAll(ctx context.Context, prev *Probe, check func(*endpoint)) (*Probe, error) {
-	targets := map[string]int32{}
-	for _, address := range s.Bootstrap {
-		targets[address] = unknownBroker
-	}
-	for _, b := range prev.brokers(s.Meta.Newest.Load()) {
-		// An offline broker does not take an address from another broker.
-		id, known := targets[b.Address()]
-		if b.Host != "" && (b.Online || !known || id == unknownBroker) {
-			targets[b.Address()] = b.ID
-		}
-	}
-
-	addresses := slices.Sorted(maps.Keys(targets))
-	handles, err := s.prober.Connect(s.ClientOptions, addresses)
-	if err != nil {
-		return nil, err
-	}
-
-	probe := &Probe{Registered: prev.Registered, lastQuorum: prev.lastQuorum, endpoints: map[string]*endpoint{}}
-	for i, address := range addresses {
-		e := &endpoint{}
-		if was := prev.endpoints[address]; was != nil {
-			*e = *was
-		}
-		e.id, e.address, e.broker = targets[address], address, handles[i]
-		probe.endpoints[address] = e
-	}
-
-	probe.checkEndpoints(s, check)
-	return probe, ctx.Err()
-}
-
-// checkEndpoints calls check for all endpoints concurrently, and then selects the source.
-func (p *Probe) checkEndpoints(s *Sampler, check func(*endpoint)) {
-	var probes sync.WaitGroup
-	for _, e := range p.endpoints {
-		probes.Go(func() { check(e) })
-	}
-	probes.Wait()
-
-	p.At, p.source = s.Now(), nil
-	for _, e := range p.sortedEndpoints() {
-		if e.responds() && (p.source == nil || e.isBetterSource(p.source)) {
-			p.source, p.Registered = e, e.registered
-		}
-	}
-}
 
 // hasUnprobed reports whether a broker has an address that this probe has not contacted.
 func (p *Probe) hasUnprobed(m *clusterinfo.Metadata) bool {
@@ -168,19 +61,8 @@ func (p *Probe) brokers(m *clusterinfo.Metadata) []clusterinfo.Broker {
 	return slices.SortedFunc(maps.Values(byID), func(a, b clusterinfo.Broker) int { return cmp.Compare(a.ID, b.ID) })
 }
 
-// avoidIsolatedBrokers directs RequestAny to a broker that is in contact with the active controller
-// while some are not. A broker that is cut off keeps serving outdated metadata.
-func (s *Sampler) avoidIsolatedBrokers(p *Probe) {
-	for _, e := range p.endpoints {
-		if p.source.id != unknownBroker && (e.noController || e.err != nil) {
-			s.Prefer(p.source.id)
-			return
-		}
-	}
-}
-
-// quorum returns the state of the controller quorum.
-func (p *Probe) quorum() health.Sample[health.Quorum] {
+// Quorum returns the state of the controller quorum.
+func (p *Probe) Quorum() health.Sample[health.Quorum] {
 	sample := health.Sample[health.Quorum]{Value: health.Quorum{Leader: -1}, MaxAge: maxProbeAge}
 	source := p.source
 	if source == nil {
@@ -242,14 +124,14 @@ func (p *Probe) observe(broker clusterinfo.Broker) health.Broker {
 // fetchSlack is how long after a broker stopped responding it must have fetched metadata to count as running.
 const fetchSlack = 500 * time.Millisecond
 
-// conclusive reports whether the state of every broker has settled. Distinguishing a broker that is down from one that
+// Conclusive reports whether the state of every broker has settled. Distinguishing a broker that is down from one that
 // is only unreachable from the console can take several probes.
-func (p *Probe) conclusive(meta *clusterinfo.Metadata) bool {
+func (p *Probe) Conclusive(meta *clusterinfo.Metadata) bool {
 	for _, b := range p.brokers(meta) {
 		observed, fetched := p.observe(b), p.lastFetch(b.ID)
 		seemsDown := observed.Failure != nil && b.Online && !observed.SeenByController
 		// After a recent fetch, it may still turn out to be running. fetched is zero if there is no source.
-		if seemsDown && !fetched.IsZero() && p.source.quorumAt.Sub(fetched) < probeTimeout {
+		if seemsDown && !fetched.IsZero() && p.source.quorumAt.Sub(fetched) < Timeout {
 			return false
 		}
 	}
@@ -326,24 +208,126 @@ func (e *endpoint) leaderClock() int64 {
 	return 0
 }
 
-// attempt calls request with a timeout, and once more if the connection was closed. If retry is set, it repeats a failed attempt once,
-// with a new timeout, unless the broker denies, withholds or does not support the request.
-func attempt(ctx context.Context, retry bool, request func(context.Context) error) error {
-	const margin = 100 * time.Millisecond // lets the client's timeout expire first
-	requestCtx, cancel := context.WithTimeout(ctx, probeTimeout+margin)
-	defer cancel()
-
-	err := request(requestCtx)
-	if kgo.IsRetryableBrokerErr(err) && !isTimeout(err) {
-		err = request(requestCtx) // the connection was closed, for example by an earlier timeout
+// observeAll returns the state of each broker that the probe or the metadata, which may be nil, lists.
+func (p *Probe) observeAll(m *clusterinfo.Metadata) []health.Broker {
+	var all []health.Broker
+	for _, b := range p.brokers(m) {
+		all = append(all, p.observe(b))
 	}
-	if err != nil && retry && ctx.Err() == nil && !failure.Hidden(err) {
-		return attempt(ctx, false, request)
-	}
-	return err
+	return all
 }
 
-func isTimeout(err error) bool {
-	var network net.Error
-	return errors.As(err, &network) && network.Timeout() // includes context.DeadlineExceeded
+// unreachable returns the failure of an endpoint if none responds.
+func (p *Probe) unreachable() *health.Failure {
+	if p.source != nil {
+		return nil
+	}
+	e := p.endpoints[slices.Min(slices.Collect(maps.Keys(p.endpoints)))]
+	return classify(e.address, e.err)
+}
+
+// LogDirs returns the log directories of the responding brokers, with the time of the oldest response.
+func (p *Probe) LogDirs() health.Sample[[]health.LogDir] {
+	sample := health.Sample[[]health.LogDir]{At: p.At, MaxAge: maxProbeAge + slowProbeInterval,
+		Denied: p.source != nil && p.source.describeDenied}
+	for _, e := range p.sortedEndpoints() {
+		if e.id != unknownBroker && e.responds() && !e.describeDenied {
+			sample.Value = append(sample.Value, e.dirs...)
+			sample.At = slices.MinFunc([]time.Time{sample.At, e.dirsAt}, time.Time.Compare)
+			sample.Hidden = sample.Hidden || e.dirsHidden
+		}
+	}
+
+	sample.Hidden = sample.Hidden && len(sample.Value) == 0 // one broker must not hide the failed disk of another
+	return sample
+}
+
+// replicaStatus combines the latest reports of the responding brokers.
+func (p *Probe) replicaStatus() (all adminapi.ReplicaStatus) {
+	for _, e := range p.sortedEndpoints() {
+		if e.responds() && !e.describeDenied {
+			all.Problems = append(all.Problems, e.replicas.Problems...)
+			all.Facts = append(all.Facts, e.replicas.Facts...)
+			all.Mirrors = append(all.Mirrors, e.replicas.Mirrors...)
+			all.Memory = append(all.Memory, e.replicas.Memory...)
+			all.Queues = append(all.Queues, e.replicas.Queues...)
+			all.Tables = append(all.Tables, e.replicas.Tables...)
+			all.Notifiers = append(all.Notifiers, e.replicas.Notifiers...)
+			all.Certificates = append(all.Certificates, e.replicas.Certificates...)
+		}
+	}
+	return all
+}
+
+// objectStores returns the state of object storage on the responding brokers, with the time of the oldest response.
+func (p *Probe) objectStores() (sample health.Sample[[]health.ObjectStore]) {
+	for _, e := range p.sortedEndpoints() {
+		if e.store != nil && e.responds() && !e.describeDenied {
+			sample.Value = append(sample.Value, *e.store)
+			if sample.At.IsZero() || e.storeAt.Before(sample.At) {
+				sample.At, sample.MaxAge = e.storeAt, maxProbeAge+slowProbeInterval
+			}
+		}
+	}
+	return sample
+}
+
+func (p *Probe) sortedEndpoints() []*endpoint {
+	return slices.SortedFunc(maps.Values(p.endpoints), func(a, b *endpoint) int {
+		return cmp.Or(cmp.Compare(a.id, b.id), cmp.Compare(a.address, b.address))
+	})
+}
+
+// certificates returns the certificates that the brokers present. For users who can read the
+// configuration, it adds those of the brokers' other listeners and of their authorities.
+func (p *Probe) certificates() health.Sample[[]health.Certificate] {
+	sample := health.Sample[[]health.Certificate]{At: p.At, MaxAge: maxProbeAge, Value: p.replicaStatus().Certificates}
+	for _, e := range p.sortedEndpoints() {
+		listed := slices.ContainsFunc(sample.Value, func(c health.Certificate) bool { return c.Broker == e.id && c.NotAfter.Equal(e.notAfter) })
+		// A bootstrap address is usually another name for a broker.
+		mayBeAlias := e.id == unknownBroker && p.source != nil && p.source != e
+		if !e.notAfter.IsZero() && !listed && !mayBeAlias {
+			sample.Value = append(sample.Value, health.Certificate{Broker: e.id, Listener: wording.Clip(e.address, 300), NotAfter: e.notAfter})
+		}
+	}
+	return sample
+}
+
+// Silent returns the brokers that do not respond, and since when.
+func (p *Probe) Silent() map[int32]time.Time {
+	silent := map[int32]time.Time{}
+	for _, e := range p.endpoints {
+		if e.err != nil && e.id != unknownBroker {
+			silent[e.id] = e.failingSince
+		}
+	}
+	return silent
+}
+
+// ReplacementSeed returns an address that responds if a bootstrap address belongs to no running broker, and otherwise "".
+func (p *Probe) ReplacementSeed() string {
+	dead := func(e *endpoint) bool { return e.id == unknownBroker && !e.responds() }
+	if p == nil || p.source == nil || p.source.noController || !slices.ContainsFunc(p.sortedEndpoints(), dead) {
+		return ""
+	}
+	return p.source.address
+}
+
+// FirstResponding returns one of the addresses that has responded, preferably one that is in contact with the active controller. It
+// returns "" if there is none. The addresses must be among the Prober's bootstrap addresses.
+func (p *Probe) FirstResponding(addresses []string) string {
+	if p == nil {
+		return ""
+	}
+
+	first := ""
+	for _, address := range addresses {
+		if e := p.endpoints[address]; e.responds() {
+			if !e.noController {
+				return address
+			}
+			first = cmp.Or(first, address)
+		}
+	}
+	return first
 }

@@ -1,4 +1,4 @@
-package sampler
+package healthcheck
 
 import (
 	"context"
@@ -30,10 +30,10 @@ import (
 const slowProbeInterval = 3 * time.Second
 
 // ping checks whether the broker responds. It clears the state of the quorum, which checkController sets again.
-func (e *endpoint) ping(ctx context.Context, s *Sampler, retry bool) {
-	started := s.Now()
+func (e *endpoint) ping(ctx context.Context, prober *Prober, retry bool) {
+	started := prober.Now()
 	e.noController, e.quorum = false, kmsg.DescribeQuorumResponseTopicPartition{}
-	e.err = attempt(ctx, retry, func(ctx context.Context) error { return e.describeCluster(ctx, s) })
+	e.err = attempt(ctx, retry, func(ctx context.Context) error { return e.describeCluster(ctx, prober) })
 	if e.err == nil {
 		e.failingSince = time.Time{}
 		return
@@ -53,15 +53,15 @@ func (e *endpoint) ping(ctx context.Context, s *Sampler, retry bool) {
 }
 
 // probe updates e, which holds the previous result, by contacting the broker.
-func (e *endpoint) probe(ctx context.Context, s *Sampler) {
-	started, hadController := s.Now(), !e.noController
-	e.ping(ctx, s, e.responds()) // an endpoint that failed in the previous probe gets no retry
+func (e *endpoint) probe(ctx context.Context, prober *Prober) {
+	started, hadController := prober.Now(), !e.noController
+	e.ping(ctx, prober, e.responds()) // an endpoint that failed in the previous probe gets no retry
 	if !e.responds() {
 		return
 	}
 
 	if !e.plaintext && started.Sub(e.tlsAt) >= slowProbeInterval {
-		_ = attempt(ctx, false, func(ctx context.Context) error { return e.readCertificate(ctx, s) }) // repeated by the next probe
+		_ = attempt(ctx, false, func(ctx context.Context) error { return e.readCertificate(ctx, prober) }) // repeated by the next probe
 	}
 
 	if e.describeDenied {
@@ -73,10 +73,11 @@ func (e *endpoint) probe(ctx context.Context, s *Sampler) {
 			if err := callIfSupported(ctx, e.broker, adminapi.ReplicaStatusOperation, &e.replicas); err != nil {
 				return err
 			}
-			err := s.Denials.UnlessDenied(failure.DenialKey{Request: "DescribeLogDirs", Resource: e.address}, s.Now, func() error { return e.describeLogDirs(ctx, s) })
+			key := failure.DenialKey{Request: "DescribeLogDirs", Resource: e.address}
+			err := prober.denials.UnlessDenied(key, prober.Now, func() error { return e.describeLogDirs(ctx, prober) })
 			e.dirsHidden = failure.Hidden(err)
 			if e.dirsHidden {
-				e.dirs, e.dirsAt = nil, s.Now()
+				e.dirs, e.dirsAt = nil, prober.Now()
 			}
 			return err
 		})
@@ -86,16 +87,16 @@ func (e *endpoint) probe(ctx context.Context, s *Sampler) {
 	age := started.Sub(e.storeAt)
 	storeDue := e.store != nil && (age >= slowProbeInterval || e.testingStore)
 	if e.id != unknownBroker && (storeDue || age >= time.Minute) {
-		_ = attempt(ctx, false, func(ctx context.Context) error { return e.readStorageStatus(ctx, s) }) // the last sample expires
+		_ = attempt(ctx, false, func(ctx context.Context) error { return e.readStorageStatus(ctx, prober) }) // the last sample expires
 	}
 
-	e.checkController(ctx, s, hadController)
+	e.checkController(ctx, prober, hadController)
 }
 
 // checkController determines whether the broker can reach an active controller.
-func (e *endpoint) checkController(ctx context.Context, s *Sampler, retry bool) {
-	err := s.Denials.UnlessDenied(failure.DenialKey{Request: "DescribeQuorum", Resource: e.address}, s.Now, func() error {
-		return attempt(ctx, retry, func(ctx context.Context) error { return e.describeQuorum(ctx, s) })
+func (e *endpoint) checkController(ctx context.Context, prober *Prober, retry bool) {
+	err := prober.denials.UnlessDenied(failure.DenialKey{Request: "DescribeQuorum", Resource: e.address}, prober.Now, func() error {
+		return attempt(ctx, retry, func(ctx context.Context) error { return e.describeQuorum(ctx, prober) })
 	})
 
 	e.quorumHidden = false
@@ -106,15 +107,15 @@ func (e *endpoint) checkController(ctx context.Context, s *Sampler, retry bool) 
 	case failure.Hidden(err):
 		e.quorumHidden = true
 	default:
-		e.ping(ctx, s, false) // the broker itself may have failed in the meantime
+		e.ping(ctx, prober, false) // the broker itself may have failed in the meantime
 		e.noController = e.responds()
 	}
 }
 
 // describeQuorum sends a request that the broker has to forward to the active controller.
-func (e *endpoint) describeQuorum(ctx context.Context, s *Sampler) error {
-	sent := s.Now()
-	resp, quorum, err := describeQuorum(ctx, e.broker.Request)
+func (e *endpoint) describeQuorum(ctx context.Context, prober *Prober) error {
+	sent := prober.Now()
+	resp, quorum, err := DescribeQuorum(ctx, e.broker.Request)
 	if err != nil {
 		return err
 	}
@@ -131,11 +132,11 @@ func (e *endpoint) describeQuorum(ctx context.Context, s *Sampler) error {
 
 // describeCluster checks that the broker responds, and reads its list of brokers and the user's
 // permissions, so that the probe sends no requests that would be denied and logged.
-func (e *endpoint) describeCluster(ctx context.Context, s *Sampler) error {
+func (e *endpoint) describeCluster(ctx context.Context, prober *Prober) error {
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.IncludeFencedBrokers = true
 	// Without DESCRIBE, even the request for the permissions is logged as denied.
-	req.IncludeClusterAuthorizedOperations = !s.Now().Before(e.deniedUntil)
+	req.IncludeClusterAuthorizedOperations = !prober.Now().Before(e.deniedUntil)
 	resp, err := req.RequestWith(ctx, e.broker)
 	if err != nil && failure.Unsupported(err) {
 		resp, err = describeClusterByMetadata(ctx, e.broker, req.IncludeClusterAuthorizedOperations)
@@ -147,7 +148,7 @@ func (e *endpoint) describeCluster(ctx context.Context, s *Sampler) error {
 	if err := kerr.ErrorForCode(resp.ErrorCode); err != nil {
 		return err
 	}
-	if m := s.Meta.Newest.Load(); m != nil && m.ClusterID != "" && resp.ClusterID != m.ClusterID {
+	if m := prober.Metadata(); m != nil && m.ClusterID != "" && resp.ClusterID != m.ClusterID {
 		return fmt.Errorf("it belongs to cluster %s", resp.ClusterID)
 	}
 
@@ -171,7 +172,7 @@ func (e *endpoint) describeCluster(ctx context.Context, s *Sampler) error {
 		e.describeDenied = reported && operations&(1<<auth.Describe) == 0
 		e.configsDenied = reported && operations&(1<<auth.DescribeConfigs) == 0
 		if e.describeDenied {
-			e.deniedUntil = s.Now().Add(failure.DeniedPause)
+			e.deniedUntil = prober.Now().Add(failure.DeniedPause)
 		}
 	}
 	return nil
@@ -198,7 +199,7 @@ func describeClusterByMetadata(ctx context.Context, b *kgo.Broker, operations bo
 }
 
 // describeLogDirs reads the state of the log directories without the sizes of their logs.
-func (e *endpoint) describeLogDirs(ctx context.Context, s *Sampler) error {
+func (e *endpoint) describeLogDirs(ctx context.Context, prober *Prober) error {
 	if e.reserve == nil && !e.configsDenied {
 		if err := e.readReserve(ctx); err != nil {
 			return err
@@ -210,8 +211,8 @@ func (e *endpoint) describeLogDirs(ctx context.Context, s *Sampler) error {
 	resp, err := req.RequestWith(ctx, connpool.Optional(e.broker.Request))
 	if err == nil && resp.ErrorCode == 0 && len(resp.Dirs) == 0 {
 		// The broker either hides its directories, or lists only those of the requested partitions.
-		sched.Poll(ctx, probeTimeout/2, func() bool { return s.Meta.Newest.Load() != nil })
-		if m := s.Meta.Newest.Load(); m != nil && m.Partitions > 0 {
+		sched.Poll(ctx, Timeout/2, func() bool { return prober.Metadata() != nil })
+		if m := prober.Metadata(); m != nil && m.Partitions > 0 {
 			resp, err = kmsg.NewPtrDescribeLogDirsRequest().RequestWith(ctx, connpool.Optional(e.broker.Request))
 		}
 	}
@@ -222,7 +223,7 @@ func (e *endpoint) describeLogDirs(ctx context.Context, s *Sampler) error {
 		return err
 	}
 
-	e.dirs, e.dirsAt = nil, s.Now()
+	e.dirs, e.dirsAt = nil, prober.Now()
 	for _, d := range resp.Dirs {
 		dir := health.LogDir{Broker: e.id, Path: wording.Clip(d.Dir, 500), Offline: d.ErrorCode != 0, Total: d.TotalBytes, Usable: d.UsableBytes}
 		dir.Reserve = diskspace.DefaultReserve(d.TotalBytes)
@@ -235,10 +236,10 @@ func (e *endpoint) describeLogDirs(ctx context.Context, s *Sampler) error {
 }
 
 // readStorageStatus reads the state of tiered storage, backups and restores, which Apache Kafka does not report.
-func (e *endpoint) readStorageStatus(ctx context.Context, s *Sampler) error {
+func (e *endpoint) readStorageStatus(ctx context.Context, prober *Prober) error {
 	status, err := adminapi.Call[adminapi.StorageStatus](ctx, e.broker, adminapi.StorageStatusOperation, nil)
 	if adminapi.IsUnsupported(err) {
-		e.store, e.storeAt = nil, s.Now()
+		e.store, e.storeAt = nil, prober.Now()
 		return nil
 	} else if err != nil {
 		return err
@@ -253,7 +254,7 @@ func (e *endpoint) readStorageStatus(ctx context.Context, s *Sampler) error {
 		return err
 	}
 
-	e.store, e.storeAt = nil, s.Now()
+	e.store, e.storeAt = nil, prober.Now()
 	e.testingStore = status.Testing
 	store := status.Observe(e.id, e.storeAt)
 	store.Backups, store.Restore = backups.Observe(restore, e.storeAt), restore.Observe()
@@ -302,8 +303,8 @@ func (e *endpoint) readReserve(ctx context.Context) error {
 
 // readCertificate opens a new connection, because established ones outlive both the expiry and the
 // replacement of a certificate.
-func (e *endpoint) readCertificate(ctx context.Context, s *Sampler) error {
-	dial, ok := s.Client.OptValue(kgo.Dialer).(connpool.DialFunc)
+func (e *endpoint) readCertificate(ctx context.Context, prober *Prober) error {
+	dial, ok := prober.Pool.Client.OptValue(kgo.Dialer).(connpool.DialFunc)
 	if !ok {
 		panic("BUG: the Kafka client has no dialer")
 	}
@@ -311,7 +312,7 @@ func (e *endpoint) readCertificate(ctx context.Context, s *Sampler) error {
 	conn, err := dial(ctx, "tcp", e.address)
 	if err != nil {
 		if at := expiredAt(err); !at.IsZero() {
-			e.notAfter, e.tlsAt = at, s.Now()
+			e.notAfter, e.tlsAt = at, prober.Now()
 		}
 		return err
 	}
@@ -324,7 +325,7 @@ func (e *endpoint) readCertificate(ctx context.Context, s *Sampler) error {
 	}
 
 	// The chain expires as soon as any of its certificates does.
-	e.notAfter, e.tlsAt = time.Time{}, s.Now()
+	e.notAfter, e.tlsAt = time.Time{}, prober.Now()
 	for _, c := range secure.ConnectionState().PeerCertificates {
 		if e.notAfter.IsZero() || c.NotAfter.Before(e.notAfter) {
 			e.notAfter = c.NotAfter
@@ -364,53 +365,24 @@ func classify(address string, err error) *health.Failure {
 	return classified
 }
 
-// ClientErrors summarizes the clients that have failed repeatedly within the last minute.
-type ClientErrors struct {
-	// At is zero if no broker reports client errors to this user.
-	At time.Time
-	// Failing is the number of clients. It is nil instead of 0 unless all nodes have reported.
-	Failing    *int
-	rejections []health.Rejection
+// attempt calls request with a timeout, and once more if the connection was closed. If retry is set, it repeats a failed attempt once,
+// with a new timeout, unless the broker denies, withholds or does not support the request.
+func attempt(ctx context.Context, retry bool, request func(context.Context) error) error {
+	const margin = 100 * time.Millisecond // lets the client's timeout expire first
+	requestCtx, cancel := context.WithTimeout(ctx, Timeout+margin)
+	defer cancel()
+
+	err := request(requestCtx)
+	if kgo.IsRetryableBrokerErr(err) && !isTimeout(err) {
+		err = request(requestCtx) // the connection was closed, for example by an earlier timeout
+	}
+	if err != nil && retry && ctx.Err() == nil && !failure.Hidden(err) {
+		return attempt(ctx, false, request)
+	}
+	return err
 }
 
-// ClientErrors returns the latest summary, or the zero value if that is older than maxAge.
-func (s *Sampler) ClientErrors(maxAge time.Duration) ClientErrors {
-	if p := s.Probes.Newest.Load(); p != nil && s.Now().Sub(p.ClientErrors.At) <= maxAge {
-		return p.ClientErrors
-	}
-	return ClientErrors{}
-}
-
-// fetchClientErrors collects the recent client errors of the responding nodes. It returns the zero value if that fails.
-func (s *Sampler) fetchClientErrors(ctx context.Context, probe *Probe) ClientErrors {
-	brokers := map[int32]kmsg.Requestor{}
-	for _, b := range probe.brokers(s.Meta.Newest.Load()) {
-		brokers[b.ID] = nil
-		if e := probe.endpoints[b.Address()]; e != nil && e.responds() && !e.describeDenied {
-			brokers[b.ID] = e.broker
-		}
-	}
-
-	controller := probe.quorum().Value.Leader
-	query := adminapi.ClientErrorsQuery{AllErrors: true, OnlyRecent: true, Controller: controller >= 0 && brokers[controller] == nil}
-	collector := adminapi.ClientErrorCollector{Query: query, Timeout: probeTimeout}
-	all, err := collector.Collect(ctx, brokers)
-	if err != nil {
-		return ClientErrors{}
-	}
-
-	summary := ClientErrors{At: probe.At}
-	for _, entry := range all {
-		if entry.Failing() {
-			summary.rejections = append(summary.rejections, health.Rejection{
-				Principal: entry.Principal, ClientID: entry.ClientID, Host: entry.Host, Error: entry.Error, Advice: entry.Advice,
-				Resource: entry.ResourceName, Write: entry.Request == "Produce" && entry.ResourceType == int8(auth.Topic),
-			})
-		}
-	}
-
-	if len(summary.rejections) > 0 || len(collector.Missing) == 0 {
-		summary.Failing = new(health.CountClients(summary.rejections))
-	}
-	return summary
+func isTimeout(err error) bool {
+	var network net.Error
+	return errors.As(err, &network) && network.Timeout() // includes context.DeadlineExceeded
 }
