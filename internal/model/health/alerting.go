@@ -1,12 +1,8 @@
 package health
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
-
-	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // AlertAfter returns how long a finding must last before an operator is told. A test keeps it equal to the "for" clause of the finding's
@@ -34,30 +30,27 @@ func (n Name) AlertAfter() time.Duration {
 	}
 }
 
-// MaxResources limits each kind in Finding.Resources.
-const MaxResources = 100
-
-// Resources returns what a finding affects, such as "broker 2" and "topic orders". Those of the first kind are its subjects, which have
-// the problem; the others only suffer from it. A finding without resources has the subject "cluster".
-func (f Finding) Resources() (all, subjects []string) {
-	kinds := [][]string{
-		label("broker", f.Brokers), label("controller", f.Controllers), label("connector", f.Connectors),
-		label("group", f.Groups), label("topic", f.Topics),
+// AlertSeverity returns the severity of the finding's rule, or Notice if it has none.
+func (n Name) AlertSeverity() Severity {
+	if n == StatusUnknown {
+		return Warning
 	}
-	for _, kind := range kinds {
-		if len(kind) > 0 {
-			return slices.Concat(kinds...), kind
-		}
-	}
-	return nil, []string{"cluster"}
+	return n.Severity()
 }
 
-func label[T any](kind string, names []T) (labeled []string) {
-	const maxBytes = 300 // a group ID can have 32 KiB
-	for _, name := range names[:min(len(names), MaxResources)] {
-		labeled = append(labeled, wording.Clip(fmt.Sprint(kind, " ", name), maxBytes))
+// AlertRestartsAfter returns the finding whose end on a subject restarts the wait of AlertAfter, or "". As in the rule, a broker that has
+// come back gets the full time to catch up. The result comes before n in Names.
+func (n Name) AlertRestartsAfter() Name {
+	if n == UnderReplicated {
+		return BrokerDown
 	}
-	return labeled
+	return ""
+}
+
+// CountIsNews reports whether a higher Finding.Count is worth another message. The count can show what the subjects do not, such as a
+// second disk of a broker, or groups that are not listed. That of partitions rises with every restart, though.
+func (n Name) CountIsNews() bool {
+	return n != OfflinePartitions && n != UnderMinISR && n != UnderReplicated
 }
 
 // hiddenBy returns the findings that can keep this one from being seen, besides ClusterUnreachable.
@@ -88,7 +81,7 @@ func (n Name) hiddenBy() []Name {
 
 // RulesOut reports whether a subject (see Finding.Resources) is known not to have a finding. That takes more than its absence from a
 // current sample: a broker that is down does not report its full disk, and a disk that is full is no longer reported as low.
-func (r Report) RulesOut(name Name, subject string) bool {
+func (r Report) RulesOut(name Name, subject Resource) bool {
 	suspects := append(name.hiddenBy(), name, ClusterUnreachable)
 	mayHaveIt := func(f Finding) bool {
 		if !slices.Contains(suspects, f.Name) {
@@ -98,11 +91,21 @@ func (r Report) RulesOut(name Name, subject string) bool {
 		// Broker 3 cannot hide the disk of broker 2, but may have led any topic. To an observer that is itself cut off, any broker may be
 		// the one that is down.
 		_, subjects := f.Resources()
-		kind, _, _ := strings.Cut(subjects[0], " ")
-		hidesAll := !strings.HasPrefix(subject, kind) || (name == BrokerUnreachable && f.Name == BrokerDown)
+		hidesAll := subject.Kind != subjects[0].Kind || (name == BrokerUnreachable && f.Name == BrokerDown)
 		return hidesAll || slices.Contains(subjects, subject)
 	}
 	return slices.Contains(r.Checked, name) && !slices.ContainsFunc(r.Findings, mayHaveIt)
+}
+
+// warmUp is the time within which an observer that has started sees the backlog of every group.
+const warmUp = 2 * time.Minute
+
+// MayPredate reports whether a subject's problem may be older than an observer that started at the given time, and that has therefore not
+// seen it. An observer measures waits from its own start, so a group that has been late all along seems to be on time again.
+func (o Observations) MayPredate(subject Resource, start time.Time) bool {
+	return slices.ContainsFunc(o.Groups.Value, func(g Group) bool {
+		return subject == Resource{"group", g.Name} && g.Waits[0].Since.Sub(start) < warmUp
+	})
 }
 
 // Notifier is the state of a console that posts findings to a webhook. The built-in consoles of a cluster read each other's.
@@ -127,10 +130,10 @@ type Notification struct {
 	// Resolved is set if the message said that the finding has ended.
 	Resolved bool `json:"resolved,omitempty"`
 	// The other fields are those of the finding; see Finding.Resources.
-	Count     int      `json:"count"`
-	Summary   string   `json:"summary"`
-	Resources []string `json:"resources"`
-	Subjects  []string `json:"subjects"`
+	Count     int        `json:"count"`
+	Summary   string     `json:"summary"`
+	Resources []Resource `json:"resources"`
+	Subjects  []Resource `json:"subjects"`
 }
 
 // checkNotifiers reports the consoles whose messages do not reach their webhook.

@@ -167,7 +167,7 @@ func (n *Notifier) record(name health.Name, sent health.Notification) {
 	n.backoff.Reset()
 	if name == testMessage {
 		// The sample may be older than the test, and other consoles report their failures until they have learned of it.
-		delete(n.timers, problem{health.NotificationsFailing, "cluster"})
+		delete(n.timers, problem{health.NotificationsFailing, health.WholeCluster()})
 		n.retryAt = time.Time{}
 	}
 
@@ -235,10 +235,7 @@ func (n *Notifier) nextNotification(s Sample, name health.Name) (next health.Not
 // assess reports whether any subject of next has had the finding for as long as its rule requires, and whether one of those is news after
 // the last message.
 func (n *Notifier) assess(now time.Time, name health.Name, last, next health.Notification) (lasted, spread bool) {
-	// The count can show what the subjects do not, such as a second disk of a broker, or groups that are not listed. That of partitions
-	// rises with every restart, though.
-	countsPartitions := name == health.OfflinePartitions || name == health.UnderMinISR || name == health.UnderReplicated
-	grew := next.Count > max(last.Count, len(next.Subjects)) && !countsPartitions
+	grew := next.Count > max(last.Count, len(next.Subjects)) && name.CountIsNews()
 
 	for _, subject := range next.Subjects {
 		p := problem{name, subject}
@@ -259,10 +256,8 @@ func (n *Notifier) assess(now time.Time, name health.Name, last, next health.Not
 // deliver posts the message that next describes.
 func (n *Notifier) deliver(ctx context.Context, s Sample, name health.Name, next health.Notification) error {
 	m := message{
-		Status: "resolved", ClusterID: s.ClusterID, Finding: name, Severity: name.Severity(), Summary: next.Summary, Resources: next.Resources,
-	}
-	if m.Severity == health.Unknown {
-		m.Severity = health.Warning // as in its rule
+		Status: "resolved", ClusterID: s.ClusterID, Finding: name, Severity: name.AlertSeverity(),
+		Summary: next.Summary, Resources: next.Resources,
 	}
 
 	if next.Resolved {

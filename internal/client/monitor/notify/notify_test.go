@@ -77,7 +77,11 @@ func (w *world) ServeHTTP(response http.ResponseWriter, request *http.Request) {
 	response.WriteHeader(w.status)
 	if w.status == http.StatusOK {
 		w.messages = append(w.messages, m)
-		w.log = append(w.log, fmt.Sprint(w.now.Sub(w.start), " ", m.Status, " ", m.Finding, " ", m.Resources[:min(len(m.Resources), 2)]))
+		var resources []string
+		for _, resource := range m.Resources[:min(len(m.Resources), 2)] {
+			resources = append(resources, resource.Kind+" "+resource.Name)
+		}
+		w.log = append(w.log, fmt.Sprint(w.now.Sub(w.start), " ", m.Status, " ", m.Finding, " ", resources))
 	}
 }
 

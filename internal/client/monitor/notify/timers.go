@@ -3,7 +3,6 @@ package notify
 import (
 	"cmp"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/model/health"
@@ -12,7 +11,7 @@ import (
 // problem is one subject of a finding; see health.Finding.Resources.
 type problem struct {
 	finding health.Name
-	subject string
+	subject health.Resource
 }
 
 // timer measures how long a problem has lasted.
@@ -24,7 +23,7 @@ type timer struct {
 // advanceTimers starts a timer for each new problem, and drops those of the problems that the sample does not have.
 func (n *Notifier) advanceTimers(s Sample) {
 	previous, current := n.timers, map[problem]timer{}
-	for _, f := range s.Findings { // broker_down comes before under_replicated
+	for _, f := range s.Findings {
 		n.sightings[f.Name] = sighting{mayDescribe: !s.Quorum.At.IsZero() && !s.Quorum.Denied}
 
 		_, subjects := f.Resources()
@@ -34,11 +33,10 @@ func (n *Notifier) advanceTimers(s Sample) {
 				t.since = s.Now
 			}
 
-			// As in the alerting rule, a broker that has come back gets the full time to catch up. It does so only once, or one that keeps
-			// crashing would never be reported.
-			down := problem{health.BrokerDown, subject}
-			cameBack := !previous[down].since.IsZero() && current[down].since.IsZero()
-			if f.Name == health.UnderReplicated && cameBack && !t.restarted {
+			// A timer restarts only once, or a broker that keeps crashing would never be reported.
+			cause := problem{f.Name.AlertRestartsAfter(), subject} // it precedes f, so current already has it if it persists
+			causeEnded := !previous[cause].since.IsZero() && current[cause].since.IsZero()
+			if causeEnded && !t.restarted {
 				t = timer{since: s.Now, restarted: true}
 			}
 			current[problem{f.Name, subject}] = t
@@ -78,17 +76,10 @@ func (n *Notifier) advanceRecoveries(s Sample, name health.Name) (ruledOutFor ti
 	return ruledOutFor
 }
 
-// warmUp is the time within which a console that has started sees the backlog of every group.
-const warmUp = 2 * time.Minute
-
 // rulesOut is health.Report.RulesOut, except where this console knows less than the one that saw the problem.
 func (n *Notifier) rulesOut(s Sample, p problem) bool {
 	last, seen := n.sightings[p.finding]
 	lostPermission := last.mayDescribe && s.Quorum.Denied
-
-	// A console measures waits from its own start. After a restart, a group that has been late all along seems to be on time again.
-	mayStillBeLate := !seen && slices.ContainsFunc(s.Groups.Value, func(g health.Group) bool {
-		return p.subject == "group "+g.Name && g.Waits[0].Since.Sub(time.UnixMilli(n.state.SinceMs)) < warmUp
-	})
-	return s.RulesOut(p.finding, p.subject) && !lostPermission && !mayStillBeLate
+	mayHaveMissedIt := !seen && s.MayPredate(p.subject, time.UnixMilli(n.state.SinceMs))
+	return s.RulesOut(p.finding, p.subject) && !lostPermission && !mayHaveMissedIt
 }

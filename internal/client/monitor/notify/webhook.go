@@ -22,16 +22,16 @@ const postTimeout = 10 * time.Second
 // message is the body of a request; docs/operate/notifications.md describes it. In the generic format, no field may have a name
 // that Slack or Mattermost interprets, such as channel or type, except for text.
 type message struct {
-	Status    string          `json:"status"` // firing, resolved or test
-	Cluster   string          `json:"cluster"`
-	ClusterID string          `json:"clusterId"`
-	Finding   health.Name     `json:"finding"`
-	Severity  health.Severity `json:"severity"`
-	Summary   string          `json:"summary"`
-	Resources []string        `json:"resources"`
-	Cause     string          `json:"cause"`
-	Remedy    string          `json:"remedy"`
-	Text      string          `json:"text"`
+	Status    string            `json:"status"` // firing, resolved or test
+	Cluster   string            `json:"cluster"`
+	ClusterID string            `json:"clusterId"`
+	Finding   health.Name       `json:"finding"`
+	Severity  health.Severity   `json:"severity"`
+	Summary   string            `json:"summary"`
+	Resources []health.Resource `json:"resources"`
+	Cause     string            `json:"cause"`
+	Remedy    string            `json:"remedy"`
+	Text      string            `json:"text"`
 
 	// Only Teams gets these.
 	Type        string          `json:"type,omitempty"`
@@ -47,8 +47,8 @@ type throttledError struct {
 // post completes a message and delivers it. The error is a sentence that names only the webhook's host.
 func (n *Notifier) post(ctx context.Context, label string, m message) error {
 	m.Cluster = n.cluster
-	m.Resources = append([]string{}, m.Resources...) // never null
-	body, _ := json.Marshal(n.body(label, m))        // strings always encode
+	m.Resources = append([]health.Resource{}, m.Resources...) // never null
+	body, _ := json.Marshal(n.body(label, m))                 // strings always encode
 
 	request, _ := http.NewRequestWithContext(ctx, http.MethodPost, n.url.String(), bytes.NewReader(body)) // New has checked the URL
 	request.Header.Set("Content-Type", "application/json")
