@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/exposure"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // Keys that several checks use. The first two are also topic configs.
@@ -29,12 +30,12 @@ const (
 // checkNode checks the configuration of one broker.
 func (c *check) checkNode(node Node) {
 	if node.Value(uncleanKey) == "true" {
-		c.add(Recommendation{
-			Name: "unclean_election", Serious: true, Brokers: []int32{node.ID},
-			Summary:  "The broker configuration has " + uncleanKey + "=true",
-			Risk:     uncleanRisk,
-			Remedy:   "Disable it. You can still start an unclean election for a single partition if its replicas are lost.",
-			Commands: c.setConfig(node, uncleanKey, "false"),
+		c.add(health.Finding{
+			Name: "unclean_election", Severity: health.Critical, Brokers: []int32{node.ID},
+			Summary: "The broker configuration has " + uncleanKey + "=true",
+			Cause:   uncleanRisk,
+			Remedy:  "Disable it. You can still start an unclean election for a single partition if its replicas are lost.",
+			Steps:   c.setConfig(node, uncleanKey, "false"),
 		})
 	}
 
@@ -59,12 +60,12 @@ func (c *check) checkOffsetsFactor(node Node) {
 		return
 	}
 
-	c.add(Recommendation{
-		Name: "offsets_factor_too_high", Serious: true, Brokers: []int32{node.ID},
-		Summary:  fmt.Sprintf("%s=%s exceeds the number of brokers, which is %d", offsetsFactorKey, node.Value(offsetsFactorKey), c.Brokers),
-		Risk:     "__consumer_offsets cannot be created, so consumer groups will not work.",
-		Remedy:   fmt.Sprintf("Add brokers, or set it to %d in the configuration of every broker and restart them.", c.Brokers),
-		Commands: c.editConfig(AllBrokers, offsetsFactorKey, fmt.Sprint(c.Brokers)),
+	c.add(health.Finding{
+		Name: "offsets_factor_too_high", Severity: health.Critical, Brokers: []int32{node.ID},
+		Summary: fmt.Sprintf("%s=%s exceeds the number of brokers, which is %d", offsetsFactorKey, node.Value(offsetsFactorKey), c.Brokers),
+		Cause:   "__consumer_offsets cannot be created, so consumer groups will not work.",
+		Remedy:  fmt.Sprintf("Add brokers, or set it to %d in the configuration of every broker and restart them.", c.Brokers),
+		Steps:   c.editConfig(AllBrokers, offsetsFactorKey, fmt.Sprint(c.Brokers)),
 	})
 }
 
@@ -77,12 +78,12 @@ func (c *check) checkSingleBroker(node Node) {
 		return
 	}
 
-	c.add(Recommendation{
-		Name:     "single_broker",
-		Summary:  "The cluster has only one broker",
-		Risk:     "A broker failure causes an outage, and a disk failure loses data.",
-		Remedy:   "In production, add two more brokers. Until then, sync records before acknowledging them, with " + key + "=" + value + ".",
-		Commands: c.setConfig(node, key, value),
+	c.add(health.Finding{
+		Name:    "single_broker",
+		Summary: "The cluster has only one broker",
+		Cause:   "A broker failure causes an outage, and a disk failure loses data.",
+		Remedy:  "In production, add two more brokers. Until then, sync records before acknowledging them, with " + key + "=" + value + ".",
+		Steps:   c.setConfig(node, key, value),
 	})
 }
 
@@ -95,12 +96,12 @@ func (c *check) checkDefaultFactors(node Node) {
 		if node.Number(key) != 1 || followsBrokers {
 			continue
 		}
-		c.add(Recommendation{
+		c.add(health.Finding{
 			Name: "default_single_replica", Brokers: []int32{node.ID},
-			Summary:  "The broker configuration has " + key + "=1",
-			Risk:     "Topics that are created with this default are not replicated.",
-			Remedy:   fmt.Sprintf("Set it to %d in the configuration of every broker, and restart them one at a time.", c.factor()),
-			Commands: c.editConfig(AllBrokers, key, fmt.Sprint(c.factor())),
+			Summary: "The broker configuration has " + key + "=1",
+			Cause:   "Topics that are created with this default are not replicated.",
+			Remedy:  fmt.Sprintf("Set it to %d in the configuration of every broker, and restart them one at a time.", c.factor()),
+			Steps:   c.editConfig(AllBrokers, key, fmt.Sprint(c.factor())),
 		})
 	}
 }
@@ -110,19 +111,19 @@ func (c *check) checkDefaultMinISR(node Node) {
 		return
 	}
 
-	found := Recommendation{
+	found := health.Finding{
 		Name: "default_min_isr", Brokers: []int32{node.ID},
 		Summary: "The broker configuration has " + minISRKey + "=1",
-		Risk:    "Even with acks=all, a record can be acknowledged while only one broker has it.",
+		Cause:   "Even with acks=all, a record can be acknowledged while only one broker has it.",
 		Remedy: "Set it to 2, but first give all topics three replicas, and make that the default. " +
 			"With fewer, restarting a broker would stop their producers. " +
 			"Once that is done, change it in the files that name it, or check again for the command.",
 	}
 	if node.Number(defaultFactorKey) >= recommendedFactor && node.Number(offsetsFactorKey) >= recommendedFactor {
-		found.Commands = c.addReplicas(recommendedFactor, c.topics)
+		found.Steps = c.addReplicas(recommendedFactor, c.topics)
 		// Unlike the balancer's command, a reassignment returns at once, and may cover only some of the partitions.
-		if c.hasBalancer || len(found.Commands) == 0 {
-			found.Commands = append(found.Commands, c.setConfig(node, minISRKey, "2")...)
+		if c.hasBalancer || len(found.Steps) == 0 {
+			found.Steps = append(found.Steps, c.setConfig(node, minISRKey, "2")...)
 		}
 	}
 	c.add(found)
@@ -146,14 +147,14 @@ func (c *check) checkTemporaryDirs(node Node) {
 		return
 	}
 
-	found := Recommendation{
-		Name: "temporary_directory", Serious: true, Brokers: []int32{node.ID},
+	found := health.Finding{
+		Name: "temporary_directory", Severity: health.Critical, Brokers: []int32{node.ID},
 		Summary: "Data is stored in a temporary directory (" + strings.Join(temporary, ", ") + ")",
-		Risk:    "The system may clear it at any time, unless it is a container's volume.",
+		Cause:   "The system may clear it at any time, unless it is a container's volume.",
 		Remedy:  "Stop the broker, move the directory to a permanent place such as /var/lib/kafka, and change log.dirs to match.",
 	}
 	if c.EditConfig != nil {
-		found.Commands = append(commands, c.EditConfig(node.ID, "log.dirs", strings.Join(permanent, ","))...)
+		found.Steps = append(commands, c.EditConfig(node.ID, "log.dirs", strings.Join(permanent, ","))...)
 	}
 	c.add(found)
 }
@@ -170,15 +171,15 @@ func (c *check) checkOverridden(node Node) {
 			continue
 		}
 
-		found := Recommendation{
+		found := health.Finding{
 			Name: "overridden_setting", Brokers: []int32{node.ID},
 			Summary: fmt.Sprintf("%s=%s in the broker's configuration has no effect", entry.Name, own),
-			Risk:    fmt.Sprintf("The cluster's default takes precedence, and is %s.", *entry.Value),
+			Cause:   fmt.Sprintf("The cluster's default takes precedence, and is %s.", *entry.Value),
 			Remedy:  "Remove the key from the configuration. If its value is the intended one, change the default with kafka-configs instead.",
 		}
 		if c.isSafer(entry.Name, own, *entry.Value) {
 			found.Remedy = "Apply the value to all brokers, or remove the key from the configuration."
-			found.Commands = c.setConfig(node, entry.Name, own)
+			found.Steps = c.setConfig(node, entry.Name, own)
 		}
 		c.add(found)
 	}
@@ -213,10 +214,10 @@ func (c *check) checkEndpoints(node Node) {
 		case endpoint.Protocol == "PLAINTEXT":
 			open = append(open, endpoint.Name+"://"+endpoint.Address)
 		case endpoint.Name == exposure.ConsoleEndpoint:
-			c.add(Recommendation{
+			c.add(health.Finding{
 				Name: "open_console", Brokers: []int32{node.ID},
 				Summary: "The console at " + endpoint.Address + " is not secured",
-				Risk:    "Other machines can connect to it." + inContainer,
+				Cause:   "Other machines can connect to it." + inContainer,
 				Remedy:  "At present, " + endpoint.Open + ".",
 			})
 		}
@@ -225,10 +226,10 @@ func (c *check) checkEndpoints(node Node) {
 		return
 	}
 
-	c.add(Recommendation{
+	c.add(health.Finding{
 		Name: "no_authentication", Brokers: []int32{node.ID},
 		Summary: "No authentication or encryption on " + strings.Join(open, ", "),
-		Risk:    "Any client that can connect can read, write and delete all data that ACLs do not protect." + inContainer,
+		Cause:   "Any client that can connect can read, write and delete all data that ACLs do not protect." + inContainer,
 		Remedy: "Secure the cluster as docs/operate/security.md describes, or listen only on localhost. " +
 			"brolga secure --check lists all endpoints.",
 	})

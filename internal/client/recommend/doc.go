@@ -1,5 +1,5 @@
 // Package recommend finds risky settings, such as a single replica or a listener without authentication, for the console and for
-// `brolga doctor`. Unlike the findings of package health, a recommendation does not mean that anything is failing, so it neither
+// `brolga doctor`. A recommendation is a health.Finding too, but it does not mean that anything is failing, so it neither
 // changes the verdict nor has a metric.
 //
 // [Inspect] reads the settings of a running cluster. That is costly, so it runs only when someone looks, with that user's sampler and

@@ -1,6 +1,7 @@
 package recommend
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,23 +9,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 )
-
-// Recommendation is a risky setting and its remedy.
-type Recommendation struct {
-	// Name is stable. docs/use/doctor.md lists the names.
-	Name string
-	// Serious is set if the setting can lose acknowledged records, or keeps clients from working.
-	Serious bool
-	// Summary is a sentence without a period. Risk and Remedy consist of complete sentences.
-	Summary, Risk, Remedy string
-	// Commands apply the remedy if a POSIX shell runs them in order. There may be none.
-	Commands []string
-
-	Brokers []int32 // empty if the setting concerns the whole cluster
-	Topics  []string
-}
 
 // Checker applies the checks. Its functions adapt the remedies to the caller, which is doctor or the console.
 type Checker struct {
@@ -40,8 +27,9 @@ type Checker struct {
 // AllBrokers is the broker ID that stands for every broker.
 const AllBrokers = -1
 
-// Check returns the recommendations for a cluster, serious ones first. Their remedies can be applied in that order.
-func (c Checker) Check(cluster *Cluster) []Recommendation {
+// Check returns the recommendations for a cluster, critical ones first. Their remedies can be applied in that order. One is critical if the
+// setting can lose acknowledged records, or keeps clients from working. The names are stable; docs/use/doctor.md lists them.
+func (c Checker) Check(cluster *Cluster) []health.Finding {
 	run := check{Checker: c, Cluster: cluster}
 	run.checkTopics()
 	for _, node := range cluster.Nodes {
@@ -50,28 +38,29 @@ func (c Checker) Check(cluster *Cluster) []Recommendation {
 	run.checkVoters()
 	run.checkFormats()
 	run.checkFsyncPending()
-	return slices.Concat(run.serious, run.others)
+	return slices.Concat(run.critical, run.others)
 }
 
 // check is one run of a Checker.
 type check struct {
 	Checker
 	*Cluster
-	serious, others []Recommendation
+	critical, others []health.Finding
 }
 
-// add adds a recommendation. If several brokers have the same problem, it is listed once, with the commands for each.
-func (c *check) add(found Recommendation) {
+// add adds a recommendation, by default as a warning. If several brokers have the same problem, it is listed once, with the steps for each.
+func (c *check) add(found health.Finding) {
 	if c.Brokers < 2 {
 		found.Brokers = nil // there is no other broker to tell it from
 	}
 
+	found.Severity = cmp.Or(found.Severity, health.Warning)
 	list := &c.others
-	if found.Serious {
-		list = &c.serious
+	if found.Severity == health.Critical {
+		list = &c.critical
 	}
 
-	i := slices.IndexFunc(*list, func(r Recommendation) bool { return r.Summary == found.Summary })
+	i := slices.IndexFunc(*list, func(r health.Finding) bool { return r.Summary == found.Summary })
 	if i < 0 {
 		*list = append(*list, found)
 		return
@@ -79,9 +68,9 @@ func (c *check) add(found Recommendation) {
 
 	same := &(*list)[i]
 	same.Brokers = append(same.Brokers, found.Brokers...)
-	for _, command := range found.Commands {
-		if !slices.Contains(same.Commands, command) {
-			same.Commands = append(same.Commands, command)
+	for _, command := range found.Steps {
+		if !slices.Contains(same.Steps, command) {
+			same.Steps = append(same.Steps, command)
 		}
 	}
 }
@@ -126,14 +115,14 @@ func (c *check) checkVoters() {
 		return
 	}
 
-	found := Recommendation{
+	found := health.Finding{
 		Name:    "too_few_controllers",
 		Summary: "The quorum has only one controller",
-		Risk:    "Its failure stops leader elections, and the failure of its disk loses the metadata.",
+		Cause:   "Its failure stops leader elections, and the failure of its disk loses the metadata.",
 		Remedy:  "Add controllers until there are three, as docs/operate/quorum.md describes.",
 	}
 	if c.Voters == 2 {
-		found.Summary, found.Risk = "The quorum has two controllers", "The failure of either one stops leader elections."
+		found.Summary, found.Cause = "The quorum has two controllers", "The failure of either one stops leader elections."
 	}
 	c.add(found)
 }
@@ -148,10 +137,10 @@ func (c *check) checkFormats() {
 	if slices.ContainsFunc(c.Nodes, func(node Node) bool { return node.Value(durabilityKey) == "os" }) {
 		risk += " Meanwhile, the default is log.durability=os instead of fsync, so a power failure can lose acknowledged records."
 	}
-	c.add(Recommendation{
+	c.add(health.Finding{
 		Name:    "readable_by_kafka",
 		Summary: "The data stays readable by Apache Kafka",
-		Risk:    risk,
+		Cause:   risk,
 		// The way back to Kafka is a protection, so this command is not one of those that can be run without reading.
 		Remedy: "Once you no longer need to return to Kafka, run this, which cannot be undone: " +
 			c.Tool("kafka-features") + " " + metadata.EnableOwnFormats(),
@@ -164,10 +153,10 @@ func (c *check) checkFsyncPending() {
 		return
 	}
 
-	c.add(Recommendation{
+	c.add(health.Finding{
 		Name:    "fsync_pending",
 		Summary: "The cluster still uses log.durability=os",
-		Risk:    "A power failure can lose acknowledged records. " + c.fsyncPending,
+		Cause:   "A power failure can lose acknowledged records. " + c.fsyncPending,
 		Remedy: "Finish the upgrade. To switch without those nodes, set log.durability=fsync in the configuration of an upgraded node, " +
 			"and restart it. The active controller must be upgraded too.",
 	})

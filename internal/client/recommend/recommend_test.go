@@ -77,7 +77,7 @@ func TestAdviceDoesNotOverrideAFile(t *testing.T) {
 		}
 		cluster := safeCluster(test.brokers, map[string]string{test.key: test.stored}).withTopic("__consumer_offsets", 1, 1, 2, 3)
 		got := checker.Check(cluster.withStored(test.key, test.inFile))
-		if len(got) != 1 || !cmp.Equal(got[0].Commands, []string{test.want}) {
+		if len(got) != 1 || !cmp.Equal(got[0].Steps, []string{test.want}) {
 			t.Errorf("%+v: got %+v, want one recommendation with that command", test, got)
 		}
 	}
@@ -168,7 +168,7 @@ func TestChecks(t *testing.T) {
 			checker := Checker{Command: same, Tool: same, InContainer: func(_ int32, dir string) bool { return strings.HasSuffix(dir, "volume") }}
 			got := map[string][]string{}
 			for _, r := range checker.Check(test.cluster) {
-				got[r.Name] = r.Commands
+				got[string(r.Name)] = r.Steps
 			}
 			if diff := cmp.Diff(test.want, got); diff != "" {
 				t.Errorf("recommendations (-want +got):\n%s", diff)

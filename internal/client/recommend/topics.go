@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 const (
@@ -26,10 +27,10 @@ func (c *check) checkTopics() {
 	c.checkReplicaCounts()
 
 	if len(c.manyProducers) > 0 {
-		c.add(Recommendation{
+		c.add(health.Finding{
 			Name:    "many_producer_ids",
 			Summary: "Partitions hold state for thousands of producer IDs: " + firstFew(c.manyProducers),
-			Risk:    "An application is probably creating producers repeatedly, and each one uses memory on the brokers.",
+			Cause:   "An application is probably creating producers repeatedly, and each one uses memory on the brokers.",
 			Remedy:  "Reuse the producers in the application. The IDs are forgotten after producer.id.expiration.ms.",
 		})
 	}
@@ -37,7 +38,7 @@ func (c *check) checkTopics() {
 
 // addForTopics adds a recommendation about the topics that match, if any do. describe completes it, given a short list of their names.
 func (c *check) addForTopics(
-	matches func(*clusterinfo.Topic) bool, describe func(topics []*clusterinfo.Topic, names string) Recommendation,
+	matches func(*clusterinfo.Topic) bool, describe func(topics []*clusterinfo.Topic, names string) health.Finding,
 ) {
 	var topics []*clusterinfo.Topic
 	var names []string
@@ -76,11 +77,11 @@ func (c *check) factorForMinISR(topic *clusterinfo.Topic) int {
 // checkMinISR reports topics whose min.insync.replicas exceeds their replication factor. The remedy adds replicas, and lowers the
 // config only to the number of brokers.
 func (c *check) checkMinISR() {
-	c.addForTopics(c.isBelowMinISR, func(topics []*clusterinfo.Topic, names string) Recommendation {
-		found := Recommendation{
-			Name: "min_isr_above_factor", Serious: true,
+	c.addForTopics(c.isBelowMinISR, func(topics []*clusterinfo.Topic, names string) health.Finding {
+		found := health.Finding{
+			Name: "min_isr_above_factor", Severity: health.Critical,
 			Summary: minISRKey + " exceeds the replication factor of " + names,
-			Risk:    "acks=all stores fewer copies than configured, and fails if any replica is down.",
+			Cause:   "acks=all stores fewer copies than configured, and fails if any replica is down.",
 			Remedy:  "Add replicas.",
 		}
 
@@ -96,24 +97,24 @@ func (c *check) checkMinISR() {
 		}
 
 		for _, factor := range slices.Sorted(maps.Keys(byFactor)) {
-			found.Commands = append(found.Commands, c.addReplicas(factor, byFactor[factor])...)
+			found.Steps = append(found.Steps, c.addReplicas(factor, byFactor[factor])...)
 		}
-		found.Commands = append(found.Commands, lowering...)
+		found.Steps = append(found.Steps, lowering...)
 		return found
 	})
 }
 
 func (c *check) checkUncleanTopics() {
 	isUnclean := func(topic *clusterinfo.Topic) bool { return c.topicConfigs[topic.Name].unclean }
-	c.addForTopics(isUnclean, func(topics []*clusterinfo.Topic, names string) Recommendation {
-		found := Recommendation{
-			Name: "unclean_election_on_topic", Serious: true,
+	c.addForTopics(isUnclean, func(topics []*clusterinfo.Topic, names string) health.Finding {
+		found := health.Finding{
+			Name: "unclean_election_on_topic", Severity: health.Critical,
 			Summary: uncleanKey + "=true is set on " + names,
-			Risk:    uncleanRisk,
+			Cause:   uncleanRisk,
 			Remedy:  "Disable it, unless the availability of these topics matters more than their records.",
 		}
 		for _, topic := range topics {
-			found.Commands = append(found.Commands, c.alterTopic(topic, uncleanKey+"=false"))
+			found.Steps = append(found.Steps, c.alterTopic(topic, uncleanKey+"=false"))
 		}
 		return found
 	})
@@ -121,13 +122,13 @@ func (c *check) checkUncleanTopics() {
 
 func (c *check) checkSingleReplicas() {
 	isSingle := func(topic *clusterinfo.Topic) bool { return c.Brokers > 1 && hasFewerReplicas(topic, 2) }
-	c.addForTopics(isSingle, func(_ []*clusterinfo.Topic, names string) Recommendation {
-		return Recommendation{
-			Name:     "single_replica",
-			Summary:  "Topics with a single replica: " + names,
-			Risk:     "A broker failure takes their partitions offline, and a disk failure loses data.",
-			Remedy:   fmt.Sprintf("Give all topics at least %d replicas.", c.factor()),
-			Commands: c.addReplicas(c.factor(), c.topics),
+	c.addForTopics(isSingle, func(_ []*clusterinfo.Topic, names string) health.Finding {
+		return health.Finding{
+			Name:    "single_replica",
+			Summary: "Topics with a single replica: " + names,
+			Cause:   "A broker failure takes their partitions offline, and a disk failure loses data.",
+			Remedy:  fmt.Sprintf("Give all topics at least %d replicas.", c.factor()),
+			Steps:   c.addReplicas(c.factor(), c.topics),
 		}
 	})
 }
@@ -143,13 +144,13 @@ func (c *check) checkBelowDefaultFactor() {
 	isBelow := func(topic *clusterinfo.Topic) bool {
 		return !topic.Internal && hasFewerReplicas(topic, factor) && !hasFewerReplicas(topic, 2)
 	}
-	c.addForTopics(isBelow, func(topics []*clusterinfo.Topic, names string) Recommendation {
-		return Recommendation{
-			Name:     "below_default_factor",
-			Summary:  "Topics with fewer replicas than a new topic gets: " + names,
-			Risk:     "They survive fewer failures of brokers and disks.",
-			Remedy:   fmt.Sprintf("Give them %d replicas.", factor),
-			Commands: c.addReplicas(factor, topics),
+	c.addForTopics(isBelow, func(topics []*clusterinfo.Topic, names string) health.Finding {
+		return health.Finding{
+			Name:    "below_default_factor",
+			Summary: "Topics with fewer replicas than a new topic gets: " + names,
+			Cause:   "They survive fewer failures of brokers and disks.",
+			Remedy:  fmt.Sprintf("Give them %d replicas.", factor),
+			Steps:   c.addReplicas(factor, topics),
 		}
 	})
 }
@@ -167,10 +168,10 @@ func (c *check) checkReplicaCounts() {
 
 	for _, id := range c.running {
 		if counts[id] > maxReplicas {
-			c.add(Recommendation{
+			c.add(health.Finding{
 				Name: "many_replicas", Brokers: []int32{id},
 				Summary: fmt.Sprintf("A broker hosts more than %d replicas", maxReplicas),
-				Risk:    "Failover is slower, and the broker needs more memory and file descriptors.",
+				Cause:   "Failover is slower, and the broker needs more memory and file descriptors.",
 				Remedy:  "Add a broker and move partitions to it, or delete unused topics.",
 			})
 		}

@@ -18,7 +18,10 @@ type evaluation struct {
 	now    time.Time
 }
 
-func (e *evaluation) add(f Finding) { e.Findings = append(e.Findings, f) }
+func (e *evaluation) add(f Finding) {
+	f.Severity = f.Name.Severity()
+	e.Findings = append(e.Findings, f)
+}
 
 // useSample returns the value of a sample if it is current, and records the findings that are based on it as
 // checked. Otherwise it records why the sample is unavailable, unless the observer does not collect it.
@@ -143,7 +146,7 @@ func (e *evaluation) summarize(brokers, partitions int) {
 	var clauses []string
 	for _, f := range e.Findings {
 		explainedByOutage := f.Name == StatusUnknown && e.Critical()
-		if f.Name.Severity() != Notice && !explainedByOutage {
+		if f.Severity != Notice && !explainedByOutage {
 			clauses = append(clauses, f.Summary)
 		}
 	}

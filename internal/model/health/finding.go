@@ -113,15 +113,16 @@ func Names() []Name {
 // Severity is the urgency of a finding.
 type Severity string
 
-// Severities.
+// Severities. The comments describe their use by Evaluate. Other checks use Critical for what loses records or makes a command fail.
 const (
 	Critical Severity = "critical" // clients are failing, or a broker is lost
 	Warning  Severity = "warning"  // redundancy is reduced, an application is late, or a failure is imminent
 	Unknown  Severity = "unknown"  // observations are missing
 	Notice   Severity = "notice"   // worth knowing, but the cluster counts as healthy
+	Good     Severity = "good"     // the answer to a question, such as why a group lags, is that nothing is wrong
 )
 
-// Severity returns the severity of all findings with this name.
+// Severity returns the severity of all findings with this name, which must be one of Names.
 func (n Name) Severity() Severity {
 	// In the order of Names, the warnings start at ControllerDown and end before StatusUnknown.
 	switch {
@@ -138,15 +139,20 @@ func (n Name) Severity() Severity {
 // rank returns the position of n in Names.
 func (n Name) rank() int { return slices.Index(Names(), n) }
 
-// Finding is a problem of a cluster.
+// Finding is a problem and its remedy. Evaluate returns those of a running cluster. Recommendations, the reasons for a group's lag, and the
+// checks of doctor and of the mirror commands are findings too, with names of their own or none.
 type Finding struct {
-	Name    Name
-	Summary string // a lower-case clause, such as "broker 2 is down"
-	Cause   string // complete sentences
-	Remedy  string // complete sentences
+	Name     Name
+	Severity Severity
+	Subject  string // what Summary is about, such as "topic orders", unless it says so itself
+	Summary  string // from Evaluate, a lower-case clause, such as "broker 2 is down"; from other checks, the text as it is shown
+	Cause    string // complete sentences; for a recommendation, the risk
+	Remedy   string // complete sentences
 	// Command is a kafka-* tool and its arguments, without connection options, that shows details or applies the remedy.
 	// It may be nil.
 	Command []string
+	// Steps are lines for a POSIX shell that apply the remedy if they are run in order. Those that start with # are comments.
+	Steps []string
 
 	// Count is the number of affected brokers, partitions, directories, groups or connectors.
 	Count       int
@@ -214,7 +220,7 @@ func (r Report) Cards() (cards []Finding) {
 
 // Critical reports whether the report has a critical finding.
 func (r Report) Critical() bool {
-	return len(r.Findings) > 0 && r.Findings[0].Name.Severity() == Critical
+	return len(r.Findings) > 0 && r.Findings[0].Severity == Critical
 }
 
 // capitalize converts the first byte of s, which must not be empty, to upper case.

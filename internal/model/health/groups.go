@@ -125,14 +125,15 @@ func (g Group) Finding() *Finding {
 
 	late := g.late()
 	finding := &Finding{
-		Name:    name,
-		Summary: "group " + g.Name + " is " + phrase,
-		Count:   1,
-		Groups:  []string{g.Name},
-		Since:   late[0].Since,
-		Cause:   g.Explain(),
-		Remedy:  OvertakenRemedy(g.overtaken()...) + g.advice(name) + groupFindings[name].remedy,
-		Command: []string{GroupTool(g.Type), "--describe", "--group", g.Name},
+		Name:     name,
+		Severity: name.Severity(),
+		Summary:  "group " + g.Name + " is " + phrase,
+		Count:    1,
+		Groups:   []string{g.Name},
+		Since:    late[0].Since,
+		Cause:    g.Explain(),
+		Remedy:   OvertakenRemedy(g.overtaken()...) + g.advice(name) + groupFindings[name].remedy,
+		Command:  []string{GroupTool(g.Type), "--describe", "--group", g.Name},
 	}
 
 	for i, w := range late {

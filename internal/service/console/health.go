@@ -70,28 +70,29 @@ func (k *cluster) verdict(report health.Report) view.Verdict {
 		result.Findings = append(result.Findings, k.finding(f, bootstrap))
 	}
 
-	if len(result.Findings) > 0 && report.Findings[0].Name.Severity() != health.Notice {
+	if len(result.Findings) > 0 && report.Findings[0].Severity != health.Notice {
 		result.Status = result.Findings[0].Status
 	}
 	return result
 }
 
-// finding converts a finding for the API. Its command connects to the bootstrap addresses.
-func (k *cluster) finding(finding health.Finding, bootstrap []string) manage.Finding {
-	result := manage.Finding{Status: history.LevelWarning, Code: string(finding.Name), Brief: finding.Title(),
-		Sentence: finding.Cause, Fix: finding.Remedy,
-		Topic: cmp.Or(finding.Topics...), Group: cmp.Or(finding.Groups...), Producer: (*jsontype.Int64)(finding.Producer),
-		Since: new(jsontype.Millis(k.Incidents.Since(finding).UnixMilli())), CausedBy: string(finding.CausedBy), Waiting: waitingViews(finding.Waits)}
-	switch finding.Name.Severity() {
-	case health.Critical:
-		result.Status = history.LevelBad
-	case health.Unknown:
-		result.Status = history.LevelUnknown
-	case health.Notice:
-		result.Status = history.LevelInfo
-	case health.Warning: // already set
+// findingView converts the severity and the texts of a finding for the API.
+func findingView(f health.Finding) manage.Finding {
+	levels := map[health.Severity]history.Level{
+		health.Critical: history.LevelBad, health.Warning: history.LevelWarning, health.Unknown: history.LevelUnknown,
+		health.Notice: history.LevelInfo, health.Good: history.LevelGood,
 	}
+	return manage.Finding{
+		Status: levels[f.Severity], Code: string(f.Name), Brief: f.Summary, Sentence: f.Cause, Fix: f.Remedy, Steps: f.Steps,
+		Producer: (*jsontype.Int64)(f.Producer), CausedBy: string(f.CausedBy), Waiting: waitingViews(f.Waits),
+	}
+}
 
+// finding converts a finding of the health model for the API, with its links. Its command connects to the bootstrap addresses.
+func (k *cluster) finding(finding health.Finding, bootstrap []string) manage.Finding {
+	result := findingView(finding)
+	result.Brief, result.Topic, result.Group = finding.Title(), cmp.Or(finding.Topics...), cmp.Or(finding.Groups...)
+	result.Since = new(jsontype.Millis(k.Incidents.Since(finding).UnixMilli()))
 	if len(finding.Brokers) > 0 {
 		result.Broker = &finding.Brokers[0]
 	}

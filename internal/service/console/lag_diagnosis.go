@@ -7,7 +7,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
-	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
@@ -21,18 +20,21 @@ import (
 func explainLag(
 	cluster *cluster, group *sampler.Group, ends *sampler.Ends, blocked []health.BlockedGroup, page *manage.Group,
 ) []manage.Finding {
-	all := lagReasons(cluster, group, blocked, page)
-
 	topics := slices.DeleteFunc(group.Topics(), func(topic string) bool {
 		return page.Lag > 0 && group.Lag(ends, sampler.Scope{Topic: topic}) <= 0
 	})
-	for i := range all {
-		line := cluster.BrolgaCommand("group", "describe").On(group.Name)
-		if all[i].Code == "open_transaction" {
+	describe := cluster.BrolgaCommand("group", "describe").On(group.Name)
+
+	var all []manage.Finding
+	for _, reason := range lagReasons(cluster, group, blocked, page) {
+		line := describe
+		if reason.Name == "open_transaction" {
 			line = cluster.ToolCommand("kafka-transactions", "list")
 		}
-		all[i].Command = line.String()
-		addAffected(&all[i], "topic", topics)
+		shown := findingView(reason)
+		shown.Group, shown.Command = group.Name, line.String()
+		addAffected(&shown, "topic", topics)
+		all = append(all, shown)
 	}
 
 	// What the health model knows about this group's progress comes first, and replaces the general reasons.
@@ -43,9 +45,9 @@ func explainLag(
 		own.Group = "" // this is its page
 		own.Affects = slices.DeleteFunc(own.Affects, func(a manage.Affected) bool { return a.Kind != "topic" })
 	} else if len(report.Waits) > 0 && page.StaleSince == nil && len(blocked) == 0 && group.Name != adminapi.TableGroup {
-		own = manage.Finding{Status: history.LevelInfo, Code: "uncommitted", Brief: "Records are waiting", Sentence: report.Explain(),
-			Command: cluster.BrolgaCommand("group", "describe").On(group.Name).String(),
-			Waiting: waitingViews([]health.GroupWait{{Wait: report.Waits[0], Group: group.Name, Type: group.Kind, Limit: report.Limit}})}
+		own = findingView(health.Finding{Name: "uncommitted", Severity: health.Notice, Summary: "Records are waiting", Cause: report.Explain(),
+			Waits: []health.GroupWait{{Wait: report.Waits[0], Group: group.Name, Type: group.Kind, Limit: report.Limit}}})
+		own.Command = describe.String()
 		addAffected(&own, "topic", topics)
 	} else {
 		return all
@@ -58,22 +60,22 @@ func explainLag(
 }
 
 // lagReasons returns the reasons that follow from the group's state, without their commands and affected topics.
-func lagReasons(cluster *cluster, group *sampler.Group, blocked []health.BlockedGroup, page *manage.Group) []manage.Finding {
+func lagReasons(cluster *cluster, group *sampler.Group, blocked []health.BlockedGroup, page *manage.Group) []health.Finding {
 	all := blockedFindings(blocked)
-	add := func(level history.Level, code, fix, sentence string, args ...any) {
-		all = append(all, manage.Finding{Status: level, Code: code, Group: group.Name, Fix: fix, Sentence: fmt.Sprintf(sentence, args...)})
+	add := func(severity health.Severity, name health.Name, remedy, cause string, args ...any) {
+		all = append(all, health.Finding{Name: name, Severity: severity, Remedy: remedy, Cause: fmt.Sprintf(cause, args...)})
 	}
 
 	if group.Dropping(sampler.AllTopics) {
-		add(history.LevelWarning, string(health.QueueRecordsDropped), "See the overview for the cause.", "The group recently dropped records.")
+		add(health.Warning, health.QueueRecordsDropped, "See the overview for the cause.", "The group recently dropped records.")
 	}
 	if offline := offlinePartitions(cluster, group); len(offline) > 0 {
-		add(history.LevelBad, "no_leader", "Start the brokers that host their replicas.", "The group reads %s, including %s-%d.",
+		add(health.Critical, "no_leader", "Start the brokers that host their replicas.", "The group reads %s, including %s-%d.",
 			wording.Count(len(offline), "offline partition"), offline[0].Topic, offline[0].Partition)
 	}
 
 	if page.StaleSince != nil {
-		add(history.LevelUnknown, string(health.StatusUnknown), "See the overview for the cause.",
+		add(health.Unknown, health.StatusUnknown, "See the overview for the cause.",
 			"The current lag is unknown, because the group's coordinator or a partition leader is not responding.")
 		return all
 	}
@@ -85,11 +87,11 @@ func lagReasons(cluster *cluster, group *sampler.Group, blocked []health.Blocked
 	case len(all) > 0 && page.Lag <= 0:
 		return all
 	case page.Lag < 0:
-		add(history.LevelInfo, "no_offsets", "",
+		add(health.Notice, "no_offsets", "",
 			"No committed offsets: the group has not committed yet, stores them externally, or reads topics that are hidden from you.")
 		return all
 	case page.Lag == 0:
-		add(history.LevelGood, "caught_up", "", "The group is caught up.")
+		add(health.Good, "caught_up", "", "The group is caught up.")
 		return all
 	}
 
@@ -103,49 +105,49 @@ func lagReasons(cluster *cluster, group *sampler.Group, blocked []health.Blocked
 
 	switch {
 	case group.Name == adminapi.TableGroup:
-		add(history.LevelInfo, "internal", "", "This internal group shows how far the tables have been written. It never has members.")
+		add(health.Notice, "internal", "", "This internal group shows how far the tables have been written. It never has members.")
 	case group.MemberCount() == 0:
-		add(history.LevelInfo, "no_members", manage.OvertakenRemedy(page.GroupRow, page.Offsets)+"Start the application that uses this group.",
+		add(health.Notice, "no_members", manage.OvertakenRemedy(page.GroupRow, page.Offsets)+"Start the application that uses this group.",
 			"The group has no active members.")
 	case strings.Contains(group.State, "Rebalance") || group.State == "Assigning" || group.State == "Reconciling":
 		idle = 0 // assignments are incomplete during a rebalance
-		add(history.LevelInfo, "rebalancing", "If this persists, check the consumer logs, session.timeout.ms and max.poll.interval.ms.",
+		add(health.Notice, "rebalancing", "If this persists, check the consumer logs, session.timeout.ms and max.poll.interval.ms.",
 			"The group is rebalancing (%s).", group.State)
 	}
 
 	if problem, _ := group.Progress.Report.Problem(); problem == health.GroupLate && group.Progress.Report.Waits[0].Stopped == 0 {
 		if n := len(group.Members); n > 0 && n < assigned {
-			add(history.LevelInfo, "few_members", "", "The group has %s for %s.", wording.Count(n, "member"), wording.Count(assigned, "partition"))
+			add(health.Notice, "few_members", "", "The group has %s for %s.", wording.Count(n, "member"), wording.Count(assigned, "partition"))
 		}
 	}
 	waiting, behindKey := waitingRecords(group)
 	if behindKey > 0 {
-		add(history.LevelInfo, "key_order", "If this persists, open the record that blocks them. More members do not speed up one key.",
+		add(health.Notice, "key_order", "If this persists, open the record that blocks them. More members do not speed up one key.",
 			"Key order (share.delivery.order=key) blocks %s until earlier ones with the same key are complete.",
 			wording.Count(int(behindKey), "record"))
 	}
 	if waiting > 0 {
-		add(history.LevelInfo, "waiting", "", "The lag includes records that are waiting for the retry backoff or the delivery delay.")
+		add(health.Notice, "waiting", "", "The lag includes records that are waiting for the retry backoff or the delivery delay.")
 	}
 	if idle > 0 {
-		add(history.LevelInfo, "idle_members", "Members beyond the number of partitions do not add throughput.", "%s no assigned partitions.",
+		add(health.Notice, "idle_members", "Members beyond the number of partitions do not add throughput.", "%s no assigned partitions.",
 			wording.CountThat(idle, "member", "has", "have"))
 	}
 	if len(all) == 0 {
-		add(history.LevelInfo, "behind", "", "The committed offsets are %s behind. Some lag between commits is normal.",
+		add(health.Notice, "behind", "", "The committed offsets are %s behind. Some lag between commits is normal.",
 			wording.Count(int(page.Lag), "record"))
 	}
 	return all
 }
 
 // blockedFindings describes the oldest transactions that block a group.
-func blockedFindings(blocked []health.BlockedGroup) []manage.Finding {
+func blockedFindings(blocked []health.BlockedGroup) []health.Finding {
 	const limit = 3
-	var all []manage.Finding
+	var all []health.Finding
 	for _, b := range blocked[:min(limit, len(blocked))] {
-		f := manage.Finding{Status: history.LevelWarning, Code: "open_transaction", Group: b.Group, Sentence: b.Cause(), Fix: b.Remedy()}
+		f := health.Finding{Name: "open_transaction", Severity: health.Warning, Cause: b.Cause(), Remedy: b.Remedy()}
 		if b.Producer >= 0 {
-			f.Producer = new(jsontype.Int64(b.Producer))
+			f.Producer = &b.Producer
 		}
 		all = append(all, f)
 	}

@@ -31,8 +31,9 @@ func (c *call) recommendations() (view.Recommendations, error) {
 		result.Failures = append(result.Failures, err.Error())
 	}
 	for _, r := range cluster.checker().Check(inspected) {
-		found := manage.Finding{Status: history.LevelInfo, Code: r.Name, Brief: r.Summary, Sentence: r.Risk, Fix: r.Remedy, Steps: r.Commands}
-		if r.Serious {
+		found := findingView(r)
+		found.Status = history.LevelInfo // one level lower than in doctor, because nothing is failing
+		if r.Severity == health.Critical {
 			found.Status = history.LevelWarning
 		}
 		addAffected(&found, "broker", r.Brokers)

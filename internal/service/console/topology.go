@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
-	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
@@ -135,10 +135,10 @@ func taskAssignments(members []sampler.Member) map[sampler.Task]view.StreamsTask
 }
 
 // notReadyFinding explains why the coordinator assigns no tasks in a streams group. meta may be nil.
-func notReadyFinding(group *sampler.Group, meta *clusterinfo.Metadata) manage.Finding {
-	finding := manage.Finding{Status: history.LevelWarning, Code: "not_ready", Group: group.Name,
-		Sentence: "No tasks are assigned, because the group's topics are not ready.",
-		Fix:      "Check the application's log. Joined topics must have the same number of partitions."}
+func notReadyFinding(group *sampler.Group, meta *clusterinfo.Metadata) health.Finding {
+	finding := health.Finding{Name: "not_ready", Severity: health.Warning,
+		Cause:  "No tasks are assigned, because the group's topics are not ready.",
+		Remedy: "Check the application's log. Joined topics must have the same number of partitions."}
 	if group.Topology == nil || meta == nil {
 		return finding
 	}
@@ -158,10 +158,10 @@ func notReadyFinding(group *sampler.Group, meta *clusterinfo.Metadata) manage.Fi
 	}
 	switch {
 	case len(sources) > 0:
-		finding.Sentence, finding.Fix = sentence(sources, "source"), "Create the source topics, or correct their names in the application."
+		finding.Cause, finding.Remedy = sentence(sources, "source"), "Create the source topics, or correct their names in the application."
 	case len(internal) > 0:
-		finding.Sentence = sentence(internal, "internal")
-		finding.Fix = "The broker creates internal topics if the application has CREATE permission on them. If this persists, check its log."
+		finding.Cause = sentence(internal, "internal")
+		finding.Remedy = "The broker creates internal topics if the application has CREATE permission on them. If this persists, check its log."
 	}
 	return finding
 }

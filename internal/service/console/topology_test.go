@@ -71,7 +71,7 @@ func TestNotReadyNamesMissingTopics(t *testing.T) {
 		"2 internal topics are missing: keys, counts.": {"a": 1, "b": 1},
 		"because the group's topics are not ready.":    {"a": 1, "b": 2, "keys": 1, "counts": 1},
 	} {
-		if got := notReadyFinding(countingGroup(), metadataOf(topics)).Sentence; !strings.HasSuffix(got, want) {
+		if got := notReadyFinding(countingGroup(), metadataOf(topics)).Cause; !strings.HasSuffix(got, want) {
 			t.Errorf("got %q, want it to end with %q", got, want)
 		}
 	}

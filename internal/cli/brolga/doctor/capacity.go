@@ -6,6 +6,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/client/recommend"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // diagnoseProcesses checks the resource usage of the brokers on this machine.
@@ -38,19 +39,19 @@ const minOpenFiles = 4096
 // checkProcess compares the resources that a broker's process uses with its limits.
 func (d *doctor) checkProcess(broker int32, p *nodeinfo.LocalProcess) {
 	if p.MaxFiles > 0 && 100*p.Files/p.MaxFiles >= highUsagePercent {
-		d.addFinding(serious, []int32{broker},
+		d.findings.add(health.Critical, []int32{broker},
 			fmt.Sprintf("%d of %d file descriptors are in use; at the limit, the broker cannot accept connections or open logs",
 				p.Files, p.MaxFiles),
 			fmt.Sprintf("sudo prlimit --pid %d --nofile=%d", p.PID, max(100_000, 2*p.MaxFiles)))
 	}
 	if p.MemoryLimit > 0 && 100*p.Memory/p.MemoryLimit >= highUsagePercent {
-		d.addFinding(serious, []int32{broker},
+		d.findings.add(health.Critical, []int32{broker},
 			fmt.Sprintf("The process uses %s of its %s memory limit and will be killed if it exceeds it",
 				wording.FormatBytes(p.Memory), wording.FormatBytes(p.MemoryLimit)),
 			memoryFix(p)...)
 	}
 	if p.MaxFiles > 0 && p.MaxFiles < minOpenFiles {
-		d.addRecommendation(warning, []int32{broker},
+		d.recommendations.add(health.Warning, []int32{broker},
 			fmt.Sprintf("The open file limit of %d is too low for a broker", p.MaxFiles),
 			fmt.Sprintf("sudo prlimit --pid %d --nofile=100000", p.PID),
 			"# To make this permanent, use ulimit -n 100000, or LimitNOFILE=100000 in the systemd unit.")
@@ -62,7 +63,8 @@ func (d *doctor) checkProcess(broker int32, p *nodeinfo.LocalProcess) {
 func (d *doctor) checkConnections(node recommend.Node, port int) {
 	n := len(nodeinfo.SocketsOf(port, nodeinfo.Established))
 	if limit := node.Number("max.connections"); limit > 0 && 100*n/limit >= highUsagePercent {
-		d.addFinding(serious, []int32{node.ID}, fmt.Sprintf("%d connections are open, close to the limit of max.connections=%d", n, limit),
+		d.findings.add(health.Critical, []int32{node.ID},
+			fmt.Sprintf("%d connections are open, close to the limit of max.connections=%d", n, limit),
 			fmt.Sprintf("%s --alter --entity-type brokers --entity-name %d --add-config max.connections=%d",
 				d.tool("kafka-configs"), node.ID, 2*limit))
 	}

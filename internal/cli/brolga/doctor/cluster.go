@@ -72,7 +72,7 @@ func (d *doctor) inspect(s *sampler.Sampler) *recommend.Cluster {
 
 	for _, err := range cluster.Failures {
 		if failed, ok := errors.AsType[*recommend.BrokerError](err); ok {
-			d.addFinding(serious, []int32{failed.Broker}, "Failed to read the broker configuration: "+firstLine(failed.Err),
+			d.findings.add(health.Critical, []int32{failed.Broker}, "Failed to read the broker configuration: "+firstLine(failed.Err),
 				d.tool("kafka-configs")+fmt.Sprintf(" --describe --all --entity-type brokers --entity-name %d", failed.Broker))
 		} else {
 			d.addIncomplete(err)
@@ -84,14 +84,8 @@ func (d *doctor) inspect(s *sampler.Sampler) *recommend.Cluster {
 // recommend adds the recommendations for a cluster. It completes checker with the commands that connect to that cluster.
 func (d *doctor) recommend(cluster *recommend.Cluster, checker recommend.Checker) {
 	checker.Command, checker.Tool = d.command, d.tool
-	for _, r := range checker.Check(cluster) {
-		level := warning
-		if r.Serious {
-			level = serious
-		}
-		added := d.addRecommendation(level, r.Brokers, r.Summary, r.Commands...)
-		added.Check, added.Cause, added.Remedy = r.Name, r.Risk, r.Remedy
-	}
+	found := checker.Check(cluster) // its InContainer may add to d.recommendations
+	d.recommendations = append(d.recommendations, found...)
 }
 
 // inContainer reports whether the data directory of a broker on this machine is in a container. If that is this container, it
@@ -138,7 +132,7 @@ func (d *doctor) checkCertificates(node int32, access nodeinfo.NodeAccess) {
 
 		switch cert, err := access.Certificate(endpoint.Name, endpoint.HostPort); {
 		case err != nil:
-			d.addFinding(warning, []int32{node}, fmt.Sprintf("Failed to read the certificate of listener %s: %v", endpoint.Name, err),
+			d.findings.add(health.Warning, []int32{node}, fmt.Sprintf("Failed to read the certificate of listener %s: %v", endpoint.Name, err),
 				adminclient.BrolgaCommand("secure")+" # renews the certificates that it created")
 		case cert != nil:
 			d.addCertificate(health.Certificate{Broker: node, Listener: "listener " + endpoint.Name, NotAfter: cert.NotAfter})
@@ -148,7 +142,7 @@ func (d *doctor) checkCertificates(node int32, access nodeinfo.NodeAccess) {
 
 // addIncomplete reports a check that failed to run.
 func (d *doctor) addIncomplete(err error) {
-	d.addFinding(warning, nil, "Failed to complete a check: "+firstLine(err), d.tool("kafka-broker-api-versions"))
+	d.findings.add(health.Warning, nil, "Failed to complete a check: "+firstLine(err), d.tool("kafka-broker-api-versions"))
 }
 
 func firstLine(err error) string {
@@ -231,7 +225,7 @@ func (d *doctor) checkRoute(r *clientRoute, self int32) {
 	fix := advertise("<reachable host>")
 	remedy := "Make the advertised address reachable from this machine, or advertise a different one."
 	if r.path.Connected {
-		fix, remedy = []string{}, "Check that the address leads to this broker, and that it accepts this client's TLS and SASL settings."
+		fix, remedy = nil, "Check that the address leads to this broker, and that it accepts this client's TLS and SASL settings."
 	} else if reached, _, err := net.SplitHostPort(strings.Split(d.connection.Servers, ",")[0]); err == nil {
 		ips, _ := net.LookupHost(reached)
 		same := r.Broker == self || exposure.Loopback(d.connection.Servers) // containers that publish ports on this machine
@@ -245,11 +239,11 @@ func (d *doctor) checkRoute(r *clientRoute, self int32) {
 			fix = advertise(reached)
 		}
 	}
-	d.report.Findings = append(d.report.Findings, &finding{
-		Kind: kindFinding, Name: health.BrokerUnreachable, Level: serious, Brokers: []int32{r.Broker}, Fix: fix,
-		What:   fmt.Sprintf("Broker %d is running but unreachable", r.Broker),
-		Cause:  fmt.Sprintf("The broker advertises %s, which %s.", r.Address, r.Result),
-		Remedy: remedy,
+	d.findings = append(d.findings, health.Finding{
+		Name: health.BrokerUnreachable, Severity: health.Critical, Brokers: []int32{r.Broker}, Steps: fix,
+		Summary: fmt.Sprintf("Broker %d is running but unreachable", r.Broker),
+		Cause:   fmt.Sprintf("The broker advertises %s, which %s.", r.Address, r.Result),
+		Remedy:  remedy,
 	})
 }
 
@@ -279,11 +273,11 @@ func (d *doctor) diagnoseClock(view *nodeinfo.ClusterView) {
 	remote := time.UnixMilli(q.Leader.LastCaughtUpTimestamp)
 	skew := max(sent.Sub(remote), remote.Sub(received))
 	if q.Leader.LastCaughtUpTimestamp > 0 && skew > allowed {
-		level := warning
+		severity := health.Warning
 		if skew > time.Hour { // message.timestamp.after.max.ms
-			level = serious
+			severity = health.Critical
 		}
-		d.addFinding(level, nil, fmt.Sprintf(
+		d.findings.add(severity, nil, fmt.Sprintf(
 			"The clock of controller %d differs from the local clock by %v, which affects timestamps and retention",
 			q.LeaderID, skew.Round(time.Second)),
 			"sudo timedatectl set-ntp true")

@@ -17,25 +17,21 @@ import (
 	"github.com/brolga-io/brolga/internal/model/health"
 )
 
-// Severities of findings. A serious finding means that records can be lost or that clients are failing.
-const (
-	serious = "serious"
-	warning = "warning"
-	unknown = "unknown"
-	notice  = "notice"
-)
-
 // Kinds of results. Only a finding says that something is failing or about to; a recommendation is about a risky setting.
 const (
 	kindFinding        = "finding"
 	kindRecommendation = "recommendation"
 )
 
-// finding is a result of either kind. Cause, Remedy and either Name or Check are set for those that the console also shows.
-type finding struct {
+// serious is how the report spells health.Critical, which means that records can be lost or that clients are failing.
+const serious = "serious"
+
+// result is a finding or a recommendation in the report. Cause, Remedy and either Name or Check are set for those that the console
+// also shows.
+type result struct {
 	Kind    string      `json:"kind"`
 	Name    health.Name `json:"name,omitempty"`  // of a finding
-	Check   string      `json:"check,omitempty"` // the name of a recommendation
+	Check   health.Name `json:"check,omitempty"` // the name of a recommendation
 	Level   string      `json:"level"`
 	What    string      `json:"what"`
 	Cause   string      `json:"cause,omitempty"`
@@ -52,6 +48,8 @@ type doctor struct {
 	connection  nodeinfo.ConnectionArgs
 	connectURLs string
 
+	findings, recommendations findingList
+
 	observed   health.Observations
 	extraFixes map[health.Name][]string // commands to add to findings of the health model
 
@@ -60,7 +58,7 @@ type doctor struct {
 		Health    string         `json:"health,omitempty"`
 		Backup    string         `json:"backup,omitempty"`
 		Listeners []*clientRoute `json:"listeners"`
-		Findings  []*finding     `json:"findings"`
+		Findings  []result       `json:"findings"`
 		Unchecked []string       `json:"unchecked,omitempty"`
 	}
 }
@@ -68,7 +66,7 @@ type doctor struct {
 // Command returns `brolga doctor`. The exit code is 1 if there is a serious finding.
 func Command(env *process.Env) *cobra.Command {
 	d := doctor{env: env, extraFixes: map[health.Name][]string{}}
-	d.report.Listeners, d.report.Findings = []*clientRoute{}, []*finding{}
+	d.report.Listeners, d.report.Findings = []*clientRoute{}, []result{}
 	cmd := native.New(env, native.Spec{
 		Use:   "doctor [server.properties]",
 		Short: "Diagnose outages, connection problems, unsafe settings and resource limits",
@@ -119,40 +117,52 @@ func (d *doctor) run() error {
 
 	d.addHealthFindings()
 	d.report.Unchecked = slices.Compact(slices.Sorted(slices.Values(d.report.Unchecked)))
-	order := []string{serious, unknown, warning, notice}
-	slices.SortStableFunc(d.report.Findings, func(a, b *finding) int {
-		return cmp.Or(strings.Compare(a.Kind, b.Kind), slices.Index(order, a.Level)-slices.Index(order, b.Level)) // findings come first
-	})
+	d.addResults(kindFinding, d.findings)
+	d.addResults(kindRecommendation, d.recommendations)
 
 	if err := d.print(); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(d.report.Findings, func(f *finding) bool { return f.Level == serious }) {
+	if slices.ContainsFunc(d.report.Findings, func(f result) bool { return f.Level == serious }) {
 		return native.Exit(native.ExitFailure)
 	}
 	return nil
 }
 
-// addFinding adds the result of one of doctor's own checks to the report, and returns it. If several brokers have the same problem, it
-// is reported once.
-func (d *doctor) addFinding(level string, brokers []int32, what string, fix ...string) *finding {
-	for _, f := range d.report.Findings {
-		if f.What == what {
-			f.Brokers = append(f.Brokers, brokers...)
-			return f
-		}
-	}
+// addResults adds findings to the report, the most severe first.
+func (d *doctor) addResults(kind string, all []health.Finding) {
+	order := []health.Severity{health.Critical, health.Unknown, health.Warning, health.Notice}
+	slices.SortStableFunc(all, func(a, b health.Finding) int {
+		return slices.Index(order, a.Severity) - slices.Index(order, b.Severity)
+	})
 
-	added := &finding{Kind: kindFinding, Level: level, What: what, Brokers: brokers, Fix: append([]string{}, fix...)}
-	d.report.Findings = append(d.report.Findings, added)
-	return added
+	for _, f := range all {
+		shown := result{
+			Kind: kind, Name: f.Name, Level: string(f.Severity), What: f.Summary, Cause: f.Cause, Remedy: f.Remedy, Brokers: f.Brokers,
+			Fix: append([]string{}, f.Steps...),
+		}
+		if f.Severity == health.Critical {
+			shown.Level = serious
+		}
+		if kind == kindRecommendation {
+			shown.Name, shown.Check = "", f.Name
+		}
+		d.report.Findings = append(d.report.Findings, shown)
+	}
 }
 
-// addRecommendation is addFinding for a risky setting.
-func (d *doctor) addRecommendation(level string, brokers []int32, what string, fix ...string) *finding {
-	added := d.addFinding(level, brokers, what, fix...)
-	added.Kind = kindRecommendation
-	return added
+// findingList collects the findings or the recommendations of a report.
+type findingList []health.Finding
+
+// add adds the result of one of doctor's own checks. If several brokers have the same problem, it is listed once.
+func (l *findingList) add(severity health.Severity, brokers []int32, summary string, steps ...string) {
+	for i, f := range *l {
+		if f.Summary == summary {
+			(*l)[i].Brokers = append(f.Brokers, brokers...)
+			return
+		}
+	}
+	*l = append(*l, health.Finding{Severity: severity, Summary: summary, Brokers: brokers, Steps: steps})
 }
 
 func (d *doctor) print() error {
@@ -175,7 +185,7 @@ func (d *doctor) print() error {
 	if len(d.report.Findings) == 0 {
 		d.env.Outln("\nNo problems found.")
 	}
-	firstRecommendation := slices.IndexFunc(d.report.Findings, func(f *finding) bool { return f.Kind == kindRecommendation })
+	firstRecommendation := slices.IndexFunc(d.report.Findings, func(f result) bool { return f.Kind == kindRecommendation })
 	for i, f := range d.report.Findings {
 		if i == firstRecommendation {
 			d.env.Outln("\nRecommendations:")
@@ -185,7 +195,7 @@ func (d *doctor) print() error {
 	return nil
 }
 
-func (d *doctor) printFinding(f *finding) {
+func (d *doctor) printFinding(f result) {
 	title, causeLabel := f.What, "Cause:"
 	if f.Kind == kindRecommendation {
 		causeLabel = "Risk:"

@@ -16,12 +16,13 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/clitest"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // report is the output of `brolga doctor --json`.
 type report struct {
 	Listeners []clientRoute
-	Findings  []finding
+	Findings  []result
 	Unchecked []string
 }
 
@@ -36,7 +37,7 @@ func runDoctor(t *testing.T, args ...string) (int, report) {
 }
 
 // finding returns the finding with this text, or fails the test.
-func (r *report) finding(t *testing.T, level, text string) finding {
+func (r *report) finding(t *testing.T, level, text string) result {
 	t.Helper()
 	for _, f := range r.Findings {
 		if strings.Contains(f.What+" "+f.Cause, text) {
@@ -47,7 +48,7 @@ func (r *report) finding(t *testing.T, level, text string) finding {
 		}
 	}
 	t.Errorf("no finding contains %q in %+v", text, r.Findings)
-	return finding{}
+	return result{}
 }
 
 func (r *report) lacks(t *testing.T, text string) {
@@ -91,11 +92,11 @@ func TestDoctorChecksConfigFile(t *testing.T) {
 	}
 	r.finding(t, serious, "Cannot bind listener IN")
 	r.finding(t, serious, "no.such.host.invalid:9092, which cannot be resolved")
-	r.finding(t, warning, "has two controllers")
+	r.finding(t, "warning", "has two controllers")
 	if described := fmt.Sprint(r); strings.Contains(described, "default.replication.factor") {
 		t.Errorf("the file does not set default.replication.factor, but the report names it: %s", described)
 	}
-	r.finding(t, warning, "min.insync.replicas=1")
+	r.finding(t, "warning", "min.insync.replicas=1")
 	r.finding(t, serious, "temporary directory (/tmp/no-such-dir/data)")
 	fix := r.finding(t, serious, "unclean.leader.election.enable=true").Fix
 	if out, err := exec.Command("sh", "-c", strings.Join(fix, "\n")).CombinedOutput(); err != nil {
@@ -115,7 +116,7 @@ func TestDoctorDoesNotCountBrokersByASeparateController(t *testing.T) {
 	_, r := runDoctor(t, clitest.WriteProperties(t, common+"\nprocess.roles=broker\nnode.id=2"))
 	r.lacks(t, "only one broker")
 	_, r = runDoctor(t, clitest.WriteProperties(t, common+",C://"+controller+"\nprocess.roles=broker,controller\nnode.id=1"))
-	r.finding(t, warning, "The cluster has only one broker")
+	r.finding(t, "warning", "The cluster has only one broker")
 }
 
 // TestDoctorFindsForeignData verifies that doctor reports a data directory of another node or cluster, which would
@@ -147,9 +148,9 @@ func TestDoctorFindsForeignData(t *testing.T) {
 func TestDoctorChecksConsoleListener(t *testing.T) {
 	const node = "process.roles=broker,controller\nnode.id=1\nlisteners=PLAINTEXT://localhost:0\nconsole.listener="
 	_, r := runDoctor(t, clitest.WriteProperties(t, node+"http://0.0.0.0:8080\n"))
-	r.finding(t, warning, "The console at http://0.0.0.0:8080 is not secured")
+	r.finding(t, "warning", "The console at http://0.0.0.0:8080 is not secured")
 	_, r = runDoctor(t, clitest.WriteProperties(t, node+"https://localhost:8080\nlistener.name.console.ssl.keystore.location=/none\n"))
-	r.finding(t, warning, "Failed to read the certificate of listener console")
+	r.finding(t, "warning", "Failed to read the certificate of listener console")
 	r.lacks(t, "The console at")
 }
 
@@ -237,7 +238,7 @@ func TestDoctorFindsOneMisadvertisedBroker(t *testing.T) {
 	if !strings.Contains(fix, "of broker 2") {
 		t.Error(fix)
 	}
-	if f := r.finding(t, warning, "min.insync.replicas=1"); !slices.Equal(f.Brokers, []int32{1, 3}) {
+	if f := r.finding(t, "warning", "min.insync.replicas=1"); !slices.Equal(f.Brokers, []int32{1, 3}) {
 		t.Errorf("the finding lists brokers %v, want 1 and 3", f.Brokers)
 	}
 }
@@ -246,10 +247,12 @@ func TestDoctorTextOutput(t *testing.T) {
 	var out bytes.Buffer
 	d := doctor{env: &process.Env{Stdout: &out}, cli: &native.Call{}}
 	d.report.About = "Cluster x"
-	d.addFinding(warning, []int32{1}, "It is slow", "make it fast")
-	d.addFinding(warning, []int32{2}, "It is slow", "make it fast")
-	risky := d.addRecommendation(serious, []int32{1}, "It is risky", "make it safe")
-	risky.Cause, risky.Remedy = "It can break.", "Change it."
+	d.findings.add(health.Warning, []int32{1}, "It is slow", "make it fast")
+	d.findings.add(health.Warning, []int32{2}, "It is slow", "make it fast")
+	d.recommendations.add(health.Critical, []int32{1}, "It is risky", "make it safe")
+	d.recommendations[0].Cause, d.recommendations[0].Remedy = "It can break.", "Change it."
+	d.addResults(kindFinding, d.findings)
+	d.addResults(kindRecommendation, d.recommendations)
 	d.report.Listeners = []*clientRoute{{Listener: "PLAINTEXT", Protocol: "PLAINTEXT", Broker: 1, Address: "a:1", Result: "reachable"}}
 	if err := d.print(); err != nil {
 		t.Fatal(err)

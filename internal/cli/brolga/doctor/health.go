@@ -81,32 +81,20 @@ func (d *doctor) addHealthFindings() {
 	if d.connection.Given() {
 		d.report.Health, d.report.Backup = report.Summary, report.Backup
 	}
-	var findings []*finding
-	for _, h := range report.Cards() {
-		if slices.ContainsFunc(d.report.Findings, func(f *finding) bool { return f.Name == h.Name }) {
+	var findings []health.Finding
+	for _, f := range report.Cards() {
+		if slices.ContainsFunc(d.findings, func(own health.Finding) bool { return own.Name == f.Name }) {
 			continue // checkRoute has already reported this broker in more detail
 		}
 
-		f := &finding{
-			Kind: kindFinding, Name: h.Name, Level: warning, What: h.Title(), Cause: h.Cause, Remedy: h.Remedy, Brokers: h.Brokers,
-			Fix: []string{},
+		f.Summary = f.Title()
+		if words, names := f.Details(); words != nil && d.connection.Given() {
+			f.Steps = []string{d.detailsCommand(words, names)}
 		}
-		switch h.Name.Severity() {
-		case health.Critical:
-			f.Level = serious
-		case health.Unknown:
-			f.Level = unknown
-		case health.Notice:
-			f.Level = notice
-		case health.Warning:
-		}
-		if words, names := h.Details(); words != nil && d.connection.Given() {
-			f.Fix = append(f.Fix, d.detailsCommand(words, names))
-		}
-		f.Fix = append(f.Fix, d.extraFixes[h.Name]...)
+		f.Steps = append(f.Steps, d.extraFixes[f.Name]...)
 		findings = append(findings, f)
 	}
-	d.report.Findings = append(findings, d.report.Findings...)
+	d.findings = append(findings, d.findings...)
 }
 
 // detailsCommand completes the result of health.Finding.Details.

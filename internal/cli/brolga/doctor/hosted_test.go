@@ -107,7 +107,7 @@ func TestHiddenInformationIsNotAFinding(t *testing.T) {
 func TestOutageIsNotTakenForHiddenInformation(t *testing.T) {
 	t.Parallel()
 	code, got := runDoctor(t, "-b", rejection{code: kerr.RequestTimedOut.Code}.start(t))
-	if code != 1 || !slices.ContainsFunc(got.Findings, func(f finding) bool { return f.Name == health.NoQuorum }) {
+	if code != 1 || !slices.ContainsFunc(got.Findings, func(f result) bool { return f.Name == health.NoQuorum }) {
 		t.Errorf("exit %d with %+v, want a lost quorum", code, got)
 	}
 	got.finding(t, serious, "Failed to read the broker configuration")
@@ -149,7 +149,7 @@ func TestAddressThatAcceptsConnectionsIsNotReplaced(t *testing.T) {
 	for _, connected := range []bool{false, true} {
 		var d doctor
 		d.checkRoute(&clientRoute{Address: "a:1", used: true, path: &nodeinfo.ProbeResult{Connected: connected}}, 0)
-		if f := d.report.Findings[0]; strings.Contains(f.Remedy+strings.Join(f.Fix, ""), "advertise") == connected {
+		if f := d.findings[0]; strings.Contains(f.Remedy+strings.Join(f.Steps, ""), "advertise") == connected {
 			t.Errorf("connected %v: %+v", connected, f)
 		}
 	}

@@ -57,7 +57,7 @@ func (d *doctor) diagnoseLocal() error {
 	}
 	d.checkIdentities(cfg)
 	if n := nodeinfo.ProcField("/proc/self/limits", "Max open files"); n > 0 && n < minOpenFiles {
-		d.addRecommendation(warning, nil, fmt.Sprintf("The open file limit of %d is too low for a broker", n), "ulimit -n 100000")
+		d.recommendations.add(health.Warning, nil, fmt.Sprintf("The open file limit of %d is too low for a broker", n), "ulimit -n 100000")
 	}
 	return nil
 }
@@ -68,7 +68,7 @@ func (d *doctor) diagnoseControllers(cfg *nodeinfo.LocalConfig) (health.Contact,
 		return health.Contact{}, nil
 	}
 	contact, certificates, err := d.env.InspectNode(cfg.Static)
-	f := &finding{Kind: kindFinding, Level: warning, What: fmt.Sprintf("Node %d has no active controller", cfg.NodeID()), Fix: []string{},
+	f := health.Finding{Severity: health.Warning, Summary: fmt.Sprintf("Node %d has no active controller", cfg.NodeID()),
 		Cause: contact.Answers + ".", Remedy: contact.Remedy + "."}
 	// It is normal that no controller answers before the first start, or while the only one is stopped.
 	isAlone := cfg.HasRole(config.RoleController) && len(cfg.Voters())+len(cfg.BootstrapControllers()) <= 1
@@ -76,12 +76,13 @@ func (d *doctor) diagnoseControllers(cfg *nodeinfo.LocalConfig) (health.Contact,
 	expectsLeader := contact.Running || (!isAlone && !isKafka && logdir.HoldsMetadataLog(vfs.OS, cfg.MetadataLogDir()))
 	switch {
 	case err != nil:
-		d.addFinding(warning, nil, "Failed to load the node's credentials: "+firstLine(err), "# Correct them, or run this as the node's user.")
+		d.findings.add(health.Warning, nil, "Failed to load the node's credentials: "+firstLine(err),
+			"# Correct them, or run this as the node's user.")
 	case contact.Rejected:
-		f.Level, f.What = serious, fmt.Sprintf("Node %d and a controller do not accept each other", cfg.NodeID())
-		d.report.Findings = append(d.report.Findings, f)
+		f.Severity, f.Summary = health.Critical, fmt.Sprintf("Node %d and a controller do not accept each other", cfg.NodeID())
+		d.findings = append(d.findings, f)
 	case expectsLeader && !contact.HasLeader:
-		d.report.Findings = append(d.report.Findings, f)
+		d.findings = append(d.findings, f)
 	}
 	return contact, certificates
 }
@@ -108,7 +109,7 @@ func (d *doctor) ownAddress(cfg *nodeinfo.LocalConfig) (found string) {
 		}
 	}
 	if listening && found == "" {
-		d.addFinding(unknown, nil, "The running cluster was not checked, because no listener uses the protocol "+protocol,
+		d.findings.add(health.Unknown, nil, "The running cluster was not checked, because no listener uses the protocol "+protocol,
 			adminclient.BrolgaCommand("doctor")+" --command-config client.properties")
 	}
 	return found
@@ -174,7 +175,7 @@ func (d *doctor) diagnoseLocalRoutes(cfg *nodeinfo.LocalConfig) (running bool) {
 		case p.Resolved == nil:
 			r.Result = p.Failure
 			name, _, _ := net.SplitHostPort(r.Address)
-			d.addFinding(serious, nil, fmt.Sprintf("Listener %s advertises %s, which cannot be resolved on this machine",
+			d.findings.add(health.Critical, nil, fmt.Sprintf("Listener %s advertises %s, which cannot be resolved on this machine",
 				r.Listener, r.Address),
 				"echo '127.0.0.1 "+name+"' | sudo tee -a /etc/hosts")
 		case p.SpeaksKafka && p.Node == cfg.NodeID():
@@ -192,7 +193,7 @@ func (d *doctor) diagnoseLocalRoutes(cfg *nodeinfo.LocalConfig) (running bool) {
 		}
 		l := listenerNamed(cfg, r.Listener)
 		if exposure.Loopback(r.Address) && !exposure.Loopback(net.JoinHostPort(l.Host, "0")) && len(routes) == 1 {
-			d.addRecommendation(warning, nil, "The listener accepts remote connections but advertises the loopback address "+r.Address,
+			d.recommendations.add(health.Warning, nil, "The listener accepts remote connections but advertises the loopback address "+r.Address,
 				d.setLocally(cfg, "advertised.listeners", fmt.Sprintf("%s://%s:%d", r.Listener, host, l.Port))...)
 		}
 	}
@@ -221,7 +222,7 @@ func (d *doctor) checkPorts(cfg *nodeinfo.LocalConfig) {
 		if errors.Is(err, syscall.EADDRINUSE) {
 			fix = []string{fmt.Sprintf("sudo ss -ltnp 'sport = :%d' # shows the process that uses the port, which may be this node", l.Port)}
 		}
-		d.addFinding(serious, nil, fmt.Sprintf("Cannot bind listener %s to %s: %s", l.Name, address, connection.RootCause(err)), fix...)
+		d.findings.add(health.Critical, nil, fmt.Sprintf("Cannot bind listener %s to %s: %s", l.Name, address, connection.RootCause(err)), fix...)
 	}
 }
 
@@ -246,7 +247,7 @@ func (d *doctor) checkDirectory(cfg *nodeinfo.LocalConfig, dir string) {
 	}
 	probe, err := os.CreateTemp(existing, ".doctor-*")
 	if err != nil {
-		d.addFinding(serious, nil, fmt.Sprintf("Cannot write to %s: %s", existing, connection.RootCause(err)),
+		d.findings.add(health.Critical, nil, fmt.Sprintf("Cannot write to %s: %s", existing, connection.RootCause(err)),
 			fmt.Sprintf("sudo chown -R %d %s", os.Getuid(), existing))
 		return
 	}
@@ -264,12 +265,13 @@ func (d *doctor) checkIdentities(cfg *nodeinfo.LocalConfig) {
 		switch {
 		case errors.Is(err, logdir.ErrNotFormatted) || errors.Is(err, syscall.ENOTDIR): // covered by checkDirectory
 		case err != nil:
-			d.addFinding(serious, nil, "Cannot read the data directory's cluster ID: "+err.Error(), inspect)
+			d.findings.add(health.Critical, nil, "Cannot read the data directory's cluster ID: "+err.Error(), inspect)
 		case meta.NodeID != cfg.NodeID():
-			d.addFinding(serious, nil, fmt.Sprintf("The data directory %s belongs to node %d, but node.id is %d", dir, meta.NodeID, cfg.NodeID()),
+			d.findings.add(health.Critical, nil,
+				fmt.Sprintf("The data directory %s belongs to node %d, but node.id is %d", dir, meta.NodeID, cfg.NodeID()),
 				d.setLocally(cfg, "node.id", fmt.Sprint(meta.NodeID))...)
 		case cluster != "" && meta.ClusterID != cluster:
-			d.addFinding(serious, nil, fmt.Sprintf("The data directories %s and %s belong to different clusters (%s and %s)",
+			d.findings.add(health.Critical, nil, fmt.Sprintf("The data directories %s and %s belong to different clusters (%s and %s)",
 				first, dir, cluster, meta.ClusterID), inspect)
 		default:
 			cluster, first = meta.ClusterID, dir
@@ -279,7 +281,7 @@ func (d *doctor) checkIdentities(cfg *nodeinfo.LocalConfig) {
 
 func (d *doctor) checkVolume(dir, existing string) {
 	if vfs.Ephemeral(existing) {
-		d.addRecommendation(serious, nil,
+		d.recommendations.add(health.Critical, nil,
 			fmt.Sprintf("The data directory %s is on an ephemeral file system and will be lost with the container or at the next reboot", dir),
 			"# For a container, add a volume to docker run:", "-v kafka-data:"+dir)
 	}

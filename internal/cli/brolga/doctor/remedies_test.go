@@ -96,7 +96,7 @@ func TestRemediesRepairWithoutWeakening(t *testing.T) {
 			_, after := runDoctor(t, "--bootstrap-server", bootstrap)
 
 			for _, check := range test.repaired {
-				isCheck := func(f finding) bool { return f.Check == check || string(f.Name) == check }
+				isCheck := func(f result) bool { return string(f.Check) == check || string(f.Name) == check }
 				if !slices.ContainsFunc(before.Findings, isCheck) {
 					t.Errorf("%s was not reported: %+v", check, before.Findings)
 				}

@@ -67,7 +67,7 @@ type GroupHistory struct {
 	Out     Series `json:"out" doc:"Records committed per second; -1 if unknown."`
 }
 
-// Level is the severity of a finding or event.
+// Level is the severity of an event, and how the console's API spells that of a finding.
 type Level string
 
 // Severity levels.
