@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/exposure"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // acl is an auth.ACL in the form in which the commands print it.
@@ -103,7 +104,7 @@ func (c *cluster) alterACLs(entries []acl, remove bool) error {
 const onlyLocalAuthorizer = "Only the destination has an authorizer, so it can deny what the source allows."
 
 // compareAuthorizers compares the settings that grant access without ACLs.
-func (f *findings) compareAuthorizers(ifDifferent, ifUnknown severity, source, destination settings) {
+func (f *findings) compareAuthorizers(ifDifferent, ifUnknown health.Severity, source, destination settings) {
 	const key = exposure.AllowEveryoneKey
 	sourceValue, destinationValue := source.value(key), destination.value(key)
 	summary := key + " is " + contrast(sourceValue, destinationValue)
@@ -118,7 +119,7 @@ func (f *findings) compareAuthorizers(ifDifferent, ifUnknown severity, source, d
 	}
 
 	if source.value("super.users") != notSet || destination.value("super.users") != notSet {
-		f.add(note, "access", "It is unknown whether super.users is equal, because brokers hide it. It is not copied.",
+		f.add(health.Notice, "access", "It is unknown whether super.users is equal, because brokers hide it. It is not copied.",
 			"Compare the brokers' files. An application that is a super user only in the source needs ACLs in the destination.")
 	}
 }
@@ -149,7 +150,7 @@ func (a *assessment) adviseGrants(existing []acl, file string) {
 	}
 
 	for _, options := range sortedKeys(resources) {
-		a.add(note, "mirror's user", "This command lets it read, and takes no permission from other applications:",
+		a.add(health.Notice, "mirror's user", "This command lets it read, and takes no permission from other applications:",
 			fmt.Sprintf("kafka-acls --bootstrap-server %s --command-config %s --add --allow-principal User:mirror %s%s",
 				wording.ShellQuote(a.source.props["bootstrap.servers"]), wording.ShellQuote(file), options, resources[options]))
 	}

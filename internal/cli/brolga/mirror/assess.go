@@ -24,6 +24,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/records/rangeread"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -65,11 +66,11 @@ func (t *tool) assess(args []string) error {
 		a.selected = append(a.selected, &assessedTopic{Topic: topic.Topic, Partitions: len(topic.Partitions), detail: topic})
 	}
 
-	a.add(warning, "source", "Kafka omits the topics and groups that the principal may not describe.",
+	a.add(health.Warning, "source", "Kafka omits the topics and groups that the principal may not describe.",
 		"Check that this report has everything that you expect.")
-	a.addList(warning, "--topics", "No topic matches ", t.unmatchedTopics(all.Names()), "")
+	a.addList(health.Warning, "--topics", "No topic matches ", t.unmatchedTopics(all.Names()), "")
 	if len(a.selected) == 0 {
-		a.add(warning, "source", "No topic is visible and selected.", "Check --topics and mirror.topics. "+howToGrant)
+		a.add(health.Warning, "source", "No topic is visible and selected.", "Check --topics and mirror.topics. "+howToGrant)
 	}
 
 	a.checkConnection()
@@ -84,13 +85,13 @@ func (t *tool) assess(args []string) error {
 	a.checkUsers()
 	a.warnOnError("ACLs", a.checkACLs(args[0]))
 	if quotas, err := a.source.quotas(); len(quotas) > 0 || err != nil {
-		a.add(note, "quotas", "A mirror does not copy any that the source has.", "Run brolga mirror copy-access.")
+		a.add(health.Notice, "quotas", "A mirror does not copy any that the source has.", "Run brolga mirror copy-access.")
 	}
 
 	if t.destination != nil {
 		a.checkDestination()
 	} else {
-		a.add(note, "destination", "None is selected, so brolga's default settings stand for it.", "")
+		a.add(health.Notice, "destination", "None is selected, so brolga's default settings stand for it.", "")
 	}
 	return a.conclude()
 }
@@ -110,14 +111,14 @@ func remedyFor(err error, grant string) string {
 // blockOnError reports the failure of a request that a mirror also needs.
 func (a *assessment) blockOnError(subject string, err error, grant string) {
 	if err != nil {
-		a.add(blocker, subject, err.Error(), remedyFor(err, grant))
+		a.add(health.Critical, subject, err.Error(), remedyFor(err, grant))
 	}
 }
 
 // warnOnError reports the failure of a request that a mirror does not need.
 func (a *assessment) warnOnError(subject string, err error) {
 	if err != nil {
-		a.add(warning, subject, "Not checked, so the result is unknown. "+err.Error(),
+		a.add(health.Warning, subject, "Not checked, so the result is unknown. "+err.Error(),
 			remedyFor(err, "Run the command as an administrator. Copying records and offsets does not need this permission."))
 	}
 }
@@ -129,12 +130,13 @@ const oldestMetadataVersion = 9
 func (a *assessment) checkConnection() {
 	props := a.source.props
 	if !strings.HasSuffix(props.Protocol(), "SSL") {
-		a.add(warning, "source", "The connection is not encrypted.", "Use a listener with security.protocol=SASL_SSL or SSL.")
+		a.add(health.Warning, "source", "The connection is not encrypted.", "Use a listener with security.protocol=SASL_SSL or SSL.")
 	}
 
 	for _, key := range []string{adminapi.MirrorTopicsKey, adminapi.MirrorGroupsKey} {
 		if _, ok := props[key]; !ok {
-			a.add(note, "file", "It does not list what a mirror may copy in "+key+".", "Add "+key+"=REGEX before you install it on the brokers.")
+			a.add(health.Notice, "file", "It does not list what a mirror may copy in "+key+".",
+				"Add "+key+"=REGEX before you install it on the brokers.")
 		}
 	}
 
@@ -146,14 +148,14 @@ func (a *assessment) checkConnection() {
 		})
 		switch {
 		case err != nil:
-			a.add(blocker, subject, err.Error(), "Start it, or make its advertised address reachable.")
+			a.add(health.Critical, subject, err.Error(), "Start it, or make its advertised address reachable.")
 		case resp.Version < oldestMetadataVersion:
-			a.add(blocker, subject, "It runs a release before Kafka 2.4.", "Upgrade it, or migrate with MirrorMaker.")
+			a.add(health.Critical, subject, "It runs a release before Kafka 2.4.", "Upgrade it, or migrate with MirrorMaker.")
 		}
 	})
 
 	if slices.ContainsFunc(a.selected, func(topic *assessedTopic) bool { return topic.detail.ID == kadm.TopicID{} }) {
-		a.add(warning, "source", "It has no topic IDs (Kafka 2.8), so a topic fails if its last copied records expire during an outage.",
+		a.add(health.Warning, "source", "It has no topic IDs (Kafka 2.8), so a topic fails if its last copied records expire during an outage.",
 			"Keep outages shorter than the retention.")
 	}
 }
@@ -199,28 +201,29 @@ func (a *assessment) checkConfigs(topic string) error {
 	copied := maps.Clone(configs.values)
 	maps.DeleteFunc(copied, func(key, _ string) bool { return !config.MirroredTopicConfig(key) })
 	if err := config.ValidateTopic(copied, func(string) (string, bool) { return "", false }); err != nil {
-		a.add(blocker, subject, "brolga does not support its configuration: "+err.Error(), "Change the value in the source with kafka-configs.")
+		a.add(health.Critical, subject, "brolga does not support its configuration: "+err.Error(),
+			"Change the value in the source with kafka-configs.")
 	}
 
 	for _, key := range configs.overrides {
 		setting := key + "=" + configs.values[key]
 		switch _, known := config.Topic(key); {
 		case !known:
-			a.add(warning, subject, "brolga does not support "+setting+", so it is not copied.", "Check that no application depends on it.")
+			a.add(health.Warning, subject, "brolga does not support "+setting+", so it is not copied.", "Check that no application depends on it.")
 		case !config.MirroredTopicConfig(key) && key != config.DeletionProtectionKey:
-			a.add(warning, subject, setting+" is not copied.", "If you need it, set it on the copy, or pass it to create with --config.")
+			a.add(health.Warning, subject, setting+" is not copied.", "If you need it, set it on the copy, or pass it to create with --config.")
 		}
 	}
 
 	if format := configs.values["message.format.version"]; oldFormatVersion.MatchString(format) {
-		a.add(blocker, subject, "It uses the message format of Kafka "+format+".", useMirrorMaker)
+		a.add(health.Critical, subject, "It uses the message format of Kafka "+format+".", useMirrorMaker)
 	}
 	if config.IsTiered(configs.values) {
-		a.add(warning, subject, "It is tiered. The mirror also copies its remote records, which its size omits.",
+		a.add(health.Warning, subject, "It is tiered. The mirror also copies its remote records, which its size omits.",
 			"Provide the disk space, or create the mirror with --config remote.storage.enable=true.")
 	}
 	if kept := configs.number("delete.retention.ms"); configs.hasPolicy("compact") && kept < time.Hour.Milliseconds() {
-		a.add(warning, subject, fmt.Sprintf("With delete.retention.ms=%d, the copy can fail if it takes or lags longer than that.", kept),
+		a.add(health.Warning, subject, fmt.Sprintf("With delete.retention.ms=%d, the copy can fail if it takes or lags longer than that.", kept),
 			"Raise it in the source until the migration is complete.")
 	}
 	return nil
@@ -268,7 +271,7 @@ func (a *assessment) checkRecords(topic *assessedTopic) error {
 		for p, got := range reader.Read(context.Background(), positions) {
 			switch {
 			case errors.Is(got.Err, errOldFormat):
-				a.add(blocker, "topic "+topic.Topic, fmt.Sprintf("Partition %d has messages in format v0 or v1.", p), useMirrorMaker)
+				a.add(health.Critical, "topic "+topic.Topic, fmt.Sprintf("Partition %d has messages in format v0 or v1.", p), useMirrorMaker)
 				return nil
 			case got.Err != nil && !errors.Is(got.Err, rangeread.ErrDeleted):
 				return fmt.Errorf("Partition %d: %w", p, got.Err)
@@ -309,9 +312,9 @@ func (a *assessment) checkTransactions(topic kadm.TopicDetail, before map[int32]
 		if first == nil || after.stable != before[partition].stable {
 			continue
 		}
-		kind, verdict := warning, "is open"
+		kind, verdict := health.Warning, "is open"
 		if hanging {
-			kind, verdict = blocker, "appears to be hanging"
+			kind, verdict = health.Critical, "appears to be hanging"
 		}
 		a.add(kind, "partition "+log.String(), fmt.Sprintf("The transaction of producer %d at offset %d %s; its first record is %s old. "+
 			"It delays all group offsets and the promotion.", first.ProducerID, first.Offset, verdict,
@@ -346,7 +349,7 @@ func (a *assessment) checkGroups() error {
 	a.groups = len(groups)
 	inParallel(groups, func(group kadm.ListedGroup) {
 		if isShareGroup(group) {
-			a.add(warning, "share group "+group.Group, "Only its start offsets are copied, so later records may be delivered again.",
+			a.add(health.Warning, "share group "+group.Group, "Only its start offsets are copied, so later records may be delivered again.",
 				"If it starts before its topics are promoted, first run brolga mirror sync-group NAME GROUP, or it skips its backlog.")
 			return
 		}
@@ -369,14 +372,14 @@ func (a *assessment) checkUsers() {
 	}
 
 	if errors.Is(err, errors.ErrUnsupported) {
-		a.add(warning, "users", "SCRAM credentials are not copied, and Kafka before 2.7 cannot list them.", remedy)
+		a.add(health.Warning, "users", "SCRAM credentials are not copied, and Kafka before 2.7 cannot list them.", remedy)
 		return
 	}
 	a.warnOnError("users", err)
 
 	for _, m := range []kadm.ScramMechanism{kadm.ScramSha256, kadm.ScramSha512} {
 		missing := where(sortedKeys(users), func(user string) bool { return users[user][m] > 0 && local[user][m] == 0 })
-		a.addList(warning, "users", "SCRAM credentials are not copied, so these users cannot log in here with "+m.String()+": ",
+		a.addList(health.Warning, "users", "SCRAM credentials are not copied, so these users cannot log in here with "+m.String()+": ",
 			missing, remedy)
 	}
 }
@@ -395,15 +398,16 @@ func (a *assessment) checkACLs(file string) error {
 	for _, entry := range entries {
 		principals[entry.Principal] = true
 	}
-	a.addList(note, "ACLs", "They name ", sortedKeys(principals),
+	a.addList(health.Notice, "ACLs", "They name ", sortedKeys(principals),
 		"Give these principals the same names in the destination, and run brolga mirror copy-access.")
-	a.addList(warning, "ACLs", "Those of the cluster resource are not copied: ", describeEach("", where(entries, acl.onCluster)),
+	a.addList(health.Warning, "ACLs", "Those of the cluster resource are not copied: ", describeEach("", where(entries, acl.onCluster)),
 		"Create the ones that applications need in the destination, such as CREATE and IDEMPOTENT_WRITE.")
 
 	a.adviseGrants(entries, file)
-	a.add(note, "mirror's user", "It cannot see a topic or group that it may not describe, and neither status nor a failover names one.",
+	a.add(health.Notice, "mirror's user",
+		"It cannot see a topic or group that it may not describe, and neither status nor a failover names one.",
 		"Unless it has ACLs for '*', run assess again after you add ACLs for other names.")
-	a.compareAuthorizers(warning, warning, a.sourceSettings, a.localSettings)
+	a.compareAuthorizers(health.Warning, health.Warning, a.sourceSettings, a.localSettings)
 	return nil
 }
 
@@ -416,11 +420,12 @@ func bytesText(n *int64) string {
 
 // conclude prints the report. Unless that fails, it returns an ExitError, whose code is 0 if there are no blockers.
 func (a *assessment) conclude() error {
-	blockers := a.count(blocker)
+	report := a.report("blocker")
+	blockers := a.count(health.Critical)
 	exit := &process.ExitError{Code: min(blockers, 1)}
 	if a.cli.JSON {
 		return cmp.Or[error](a.cli.Result(map[string]any{
-			"clusterId": a.source.id, "brokers": len(a.source.brokers), "topics": a.selected, "groups": a.groups, "findings": a.sorted(),
+			"clusterId": a.source.id, "brokers": len(a.source.brokers), "topics": a.selected, "groups": a.groups, "findings": report,
 		}), exit)
 	}
 
@@ -442,7 +447,7 @@ func (a *assessment) conclude() error {
 	}
 
 	a.env.Outln("")
-	a.print(a.env)
-	a.env.Outf("\nFound %s and %s.\n", wording.Count(blockers, "blocker"), wording.Count(a.count(warning), "warning"))
+	printReport(a.env, report)
+	a.env.Outf("\nFound %s and %s.\n", wording.Count(blockers, "blocker"), wording.Count(a.count(health.Warning), "warning"))
 	return exit
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
@@ -22,7 +23,7 @@ func (a *assessment) checkDestination() {
 	const subject = "destination"
 	status, mirrored, err := a.copies()
 	if adminapi.IsUnsupported(err) {
-		a.add(blocker, subject, "It does not support mirroring.", "Check --bootstrap-server, or upgrade brolga.")
+		a.add(health.Critical, subject, "It does not support mirroring.", "Check --bootstrap-server, or upgrade brolga.")
 		return
 	}
 
@@ -47,14 +48,14 @@ func (a *assessment) checkDestination() {
 	uncopied := where(a.selected, func(topic *assessedTopic) bool { return mirrored[topic.Topic].Topic == "" })
 	for _, topic := range uncopied {
 		if other, ok := taken[strings.ReplaceAll(topic.Topic, ".", "_")]; ok {
-			a.add(blocker, "topic "+topic.Topic, "It conflicts with the destination's topic "+other+".",
+			a.add(health.Critical, "topic "+topic.Topic, "It conflicts with the destination's topic "+other+".",
 				"Exclude this topic. To replace that one, stop its clients, save its records and group offsets, and delete it.")
 		}
 	}
 
 	for name, topic := range mirrored {
 		if topic.State == adminapi.MirrorStopped {
-			a.add(warning, "topic "+name, "It has already been promoted or failed over, and is no longer copied.",
+			a.add(health.Warning, "topic "+name, "It has already been promoted or failed over, and is no longer copied.",
 				"If the migration was rolled back, "+adminapi.SecondAttemptAdvice+".")
 		}
 	}
@@ -69,7 +70,7 @@ func (a *assessment) checkFeatureLevel() error {
 		return features.OwnFormatsDisabled, err
 	})
 	if disabled {
-		a.add(blocker, "destination", "Mirroring is disabled.", metadata.OwnFormatsRequired("mirroring"))
+		a.add(health.Critical, "destination", "Mirroring is disabled.", metadata.OwnFormatsRequired("mirroring"))
 	}
 	return err
 }
@@ -81,7 +82,8 @@ func (a *assessment) checkCapacity(topics []*assessedTopic) error {
 	var needed, free int64
 	for _, topic := range topics {
 		if topic.Bytes == nil {
-			a.add(warning, subject, "Not checked, because the sizes are unknown.", "Compare the disk usage of the source with the free space.")
+			a.add(health.Warning, subject, "Not checked, because the sizes are unknown.",
+				"Compare the disk usage of the source with the free space.")
 			return nil
 		}
 		replicas := topic.detail.Partitions.NumReplicas()
@@ -90,7 +92,7 @@ func (a *assessment) checkCapacity(topics []*assessedTopic) error {
 	}
 
 	if mostReplicas > brokers {
-		a.add(warning, subject, fmt.Sprintf("Topics have up to %d replicas, but the destination has %s.", mostReplicas,
+		a.add(health.Warning, subject, fmt.Sprintf("Topics have up to %d replicas, but the destination has %s.", mostReplicas,
 			wording.Count(brokers, "broker")), "Add brokers to keep the same durability.")
 	}
 
@@ -104,11 +106,11 @@ func (a *assessment) checkCapacity(topics []*assessedTopic) error {
 	const remedy = "Add disks or brokers, or create the mirror with --config remote.storage.enable=true."
 	switch {
 	case needed > free:
-		a.add(blocker, subject, summary, remedy)
+		a.add(health.Critical, subject, summary, remedy)
 	case needed > free/5*4:
-		a.add(warning, subject, summary, remedy)
+		a.add(health.Warning, subject, summary, remedy)
 	default:
-		a.add(note, subject, summary, "")
+		a.add(health.Notice, subject, summary, "")
 	}
 	return nil
 }
@@ -122,11 +124,11 @@ func (a *assessment) checkAccess() error {
 	case errors.Is(err, kerr.SecurityDisabled) && errors.Is(sourceErr, kerr.SecurityDisabled):
 		return nil
 	case errors.Is(err, kerr.SecurityDisabled):
-		a.add(warning, subject, "The destination has no authorizer, so every client could read the copies.",
+		a.add(health.Warning, subject, "The destination has no authorizer, so every client could read the copies.",
 			"Before any client uses it, set authorizer.class.name on its nodes, and run brolga mirror copy-access.")
 		return nil
 	case err == nil && errors.Is(sourceErr, kerr.SecurityDisabled):
-		a.add(warning, subject, onlyLocalAuthorizer, "Give each application a login and ACLs in the destination before you move it.")
+		a.add(health.Warning, subject, onlyLocalAuthorizer, "Give each application a login and ACLs in the destination before you move it.")
 		return nil
 	case err != nil || sourceErr != nil:
 		return cmp.Or(err, sourceErr)
@@ -138,12 +140,13 @@ func (a *assessment) checkAccess() error {
 	}
 	applies := func(entry acl) bool { return entry.covers(kmsg.ACLResourceTypeTopic, names) }
 	for _, entry := range where(without(where(copies, acl.allows), originals), applies) {
-		a.add(warning, subject, "The destination's ACL "+entry.String()+" would apply to the copies.", "Delete it unless that is intended.")
+		a.add(health.Warning, subject, "The destination's ACL "+entry.String()+" would apply to the copies.",
+			"Delete it unless that is intended.")
 	}
 	for _, entry := range where(without(where(originals, acl.denies), copies), applies) {
-		a.add(warning, subject, "The destination lacks the ACL "+entry.String()+".", "Run brolga mirror copy-access before create.")
+		a.add(health.Warning, subject, "The destination lacks the ACL "+entry.String()+".", "Run brolga mirror copy-access before create.")
 	}
 
-	_, err = a.compareRoles(warning, a.source, a.destination, originals)
+	_, err = a.compareRoles(health.Warning, a.source, a.destination, originals)
 	return err
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/exposure"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // The values of a setting that has no text.
@@ -128,15 +129,17 @@ func (a *assessment) checkSettings() (err error) {
 		case sourceValue == unknown || localValue == unknown || (!isKnown(sourceValue) && !isKnown(localValue)):
 			unread = append(unread, name)
 		case ignored && sourceValue != cmp.Or(def.Default, notSet):
-			a.add(warning, "setting "+name, "It is "+sourceValue+" in the source, but "+reason+".", "Check that no application depends on it.")
+			a.add(health.Warning, "setting "+name, "It is "+sourceValue+" in the source, but "+reason+".",
+				"Check that no application depends on it.")
 		case sourceValue != localValue:
-			a.add(warning, "setting "+name, "It is "+contrast(sourceValue, localValue),
+			a.add(health.Warning, "setting "+name, "It is "+contrast(sourceValue, localValue),
 				"If an application depends on it, set it in the destination. Check the file with brolga doctor before you restart.")
 		}
 	}
 
-	a.addList(note, "settings", "brolga does not have these settings of the source: ", foreign, "Check that no application depends on them.")
-	a.addList(note, "settings", "These are unknown, because a broker hides or lacks them: ", unread, "Compare the brokers' files.")
+	a.addList(health.Notice, "settings", "brolga does not have these settings of the source: ", foreign,
+		"Check that no application depends on them.")
+	a.addList(health.Notice, "settings", "These are unknown, because a broker hides or lacks them: ", unread, "Compare the brokers' files.")
 	return nil
 }
 
@@ -163,12 +166,13 @@ func (a *assessment) checkGroupConfigs(existing kadm.ListedGroups) error {
 		local := copies[group]
 		for _, key := range sortedKeys(original.Dynamic) {
 			if _, known := config.Group(key); !known {
-				a.add(warning, "group "+group, "brolga does not support "+key+", so it is not copied.", "Check that no application depends on it.")
+				a.add(health.Warning, "group "+group, "brolga does not support "+key+", so it is not copied.",
+					"Check that no application depends on it.")
 			}
 		}
 		for _, key := range sortedKeys(local.Dynamic) {
 			if there, here := cmp.Or(original.Effective[key], notSet), local.Effective[key]; there != here {
-				a.add(warning, "group "+group, key+" is "+contrast(there, here)+" The destination's value wins.",
+				a.add(health.Warning, "group "+group, key+" is "+contrast(there, here)+" The destination's value wins.",
 					"To get the source's instead, run brolga group alter "+wording.ShellQuote(group)+" --unset "+key+" before the group moves.")
 			}
 		}

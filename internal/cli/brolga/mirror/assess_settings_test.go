@@ -11,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/exposure"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // assessSettings compares a broker with brolga's defaults. value returns a setting of that broker, and false if it lacks the key.
@@ -36,7 +37,7 @@ func TestEveryVisibleSettingIsCompared(t *testing.T) {
 	a, err := assessSettings(t, 0, func(config.Def) (string, bool) { return "other", true })
 	check(t, err)
 	for _, def := range config.BrokerDefs() {
-		reported := slices.ContainsFunc(a.all, func(f finding) bool { return f.Subject == "setting "+def.Name })
+		reported := slices.ContainsFunc(a.all, func(f health.Finding) bool { return f.Subject == "setting "+def.Name })
 		if want := config.VisibleToClients(def.Name); reported != want {
 			t.Errorf("%s: reported is %t, want %t", def.Name, reported, want)
 		}
@@ -58,7 +59,7 @@ func TestUnreadSettingsAreUnknown(t *testing.T) {
 	}
 	for _, source := range []settings{a.sourceSettings, {exposure.AllowEveryoneKey: {hidden}}} {
 		var found findings
-		found.compareAuthorizers(difference, note, source, source)
+		found.compareAuthorizers(health.Critical, health.Notice, source, source)
 		if len(found.all) == 0 || !strings.Contains(found.all[0].Summary, "unknown whether resources without ACLs") {
 			t.Errorf("%v: got %v", source, found.all)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/exposure"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // accessPlan lists the changes that copy-access makes in the destination.
@@ -110,7 +111,7 @@ func (p *accessPlan) compareACLs(source, destination *cluster) error {
 	}
 
 	var roles findings
-	escaped, err := roles.compareRoles(warning, source, destination, wanted)
+	escaped, err := roles.compareRoles(health.Warning, source, destination, wanted)
 	for _, f := range roles.all {
 		p.Notes = append(p.Notes, fmt.Sprintf("Warning: %s: %s %s", f.Subject, f.Summary, f.Remedy))
 	}
@@ -122,7 +123,7 @@ func (p *accessPlan) compareACLs(source, destination *cluster) error {
 
 // compareRoles reports the groups and roles whose entries have another effect in the destination. escaped is true if one is a DENY
 // that misses members there. Members are never copied, because a role can also have cluster ACLs in the destination.
-func (f *findings) compareRoles(kind severity, source, destination *cluster, entries []acl) (escaped bool, _ error) {
+func (f *findings) compareRoles(kind health.Severity, source, destination *cluster, entries []acl) (escaped bool, _ error) {
 	denies := map[string]bool{} // by principal
 	for _, a := range entries {
 		if strings.HasPrefix(a.Principal, "Role:") || strings.HasPrefix(a.Principal, "Group:") {
@@ -136,7 +137,7 @@ func (f *findings) compareRoles(kind severity, source, destination *cluster, ent
 	sourceMembers, sourceErr := source.roleMembers()
 	if adminapi.IsUnsupported(sourceErr) {
 		sourceErr = nil
-		f.addList(note, "ACLs", "Apache Kafka ignores groups and roles, but the destination enforces those for ", sortedKeys(denies), "")
+		f.addList(health.Notice, "ACLs", "Apache Kafka ignores groups and roles, but the destination enforces those for ", sortedKeys(denies), "")
 	}
 	localMembers, localErr := destination.roleMembers()
 	if err := cmp.Or(sourceErr, localErr); err != nil {

@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // fake is an in-process broker with the topic t. The tests in test/e2e/mirror use real ones.
@@ -207,7 +208,7 @@ func TestCapacity(t *testing.T) {
 		resp.Dirs = []kmsg.DescribeLogDirsResponseDir{{Dir: "/data", UsableBytes: 100}}
 		return resp, nil, true
 	})
-	for size, want := range map[int64]severity{50: note, 90: warning, 101: blocker} {
+	for size, want := range map[int64]health.Severity{50: health.Notice, 90: health.Warning, 101: health.Critical} {
 		a := assessment{tool: &tool{destination: f.log.cluster}}
 		check(t, a.checkCapacity([]*assessedTopic{{Bytes: &size, detail: f.log.topic}}))
 		if a.count(want) != 1 {

@@ -21,6 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // The exit codes of verify.
@@ -103,9 +104,9 @@ func (v *verification) awaitAgreement(compare func(*findings) (pending bool, err
 func (f *findings) addError(subject string, err error) {
 	switch {
 	case errors.As(err, new(mismatch)):
-		f.add(difference, subject, err.Error(), "")
+		f.add(health.Critical, subject, err.Error(), "")
 	case err != nil:
-		f.add(incomplete, subject, err.Error(), "")
+		f.add(health.Unknown, subject, err.Error(), "")
 	}
 }
 
@@ -121,7 +122,7 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 	if err := cmp.Or(sourceErr, localErr); err != nil {
 		return false, err
 	}
-	found.addList(incomplete, "--topics", "No topic of the mirror matches ", v.unmatchedTopics(sortedKeys(mirrored)), "")
+	found.addList(health.Unknown, "--topics", "No topic of the mirror matches ", v.unmatchedTopics(sortedKeys(mirrored)), "")
 
 	v.mirrors, v.copied = status, map[string]*copiedTopic{}
 	for _, mirror := range status.Mirrors {
@@ -139,10 +140,11 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 		for _, name := range without(absent, unselected.Topics) {
 			i := slices.IndexFunc(mirror.Conflicts, func(c adminapi.MirrorIssue) bool { return c.Topic == name })
 			if i >= 0 && mirror.Conflicts[i].Reason != adminapi.MirrorNotCreated {
-				found.add(difference, "topic "+name, "It matches mirror "+mirror.Name+", but is not being copied: "+mirror.Conflicts[i].Reason+".", "")
+				found.add(health.Critical, "topic "+name,
+					"It matches mirror "+mirror.Name+", but is not being copied: "+mirror.Conflicts[i].Reason+".", "")
 				continue
 			}
-			found.add(difference, "topic "+name, "It matches mirror "+mirror.Name+", but the destination lists no copy.",
+			found.add(health.Critical, "topic "+name, "It matches mirror "+mirror.Name+", but the destination lists no copy.",
 				"Check brolga mirror status for a conflict, and that both you and the mirror's principal may describe the topic.")
 			pending = pending || mirror.State == adminapi.MirrorMirroring
 		}
@@ -158,7 +160,7 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 		found.addError("topic "+name, err)
 
 		// A running mirror may still create the topic, add partitions or copy configs.
-		differs := err == nil && slices.ContainsFunc(found.all[before:], func(f finding) bool { return f.Severity != note })
+		differs := err == nil && slices.ContainsFunc(found.all[before:], func(f health.Finding) bool { return f.Severity != health.Notice })
 		notListed := c.copy.Topic == ""
 		pending = pending || (c.mirroring() && (differs || notListed))
 	}
@@ -194,10 +196,10 @@ func (v *verification) compareTopic(topic *copiedTopic, found *findings) error {
 
 	subject := "topic " + topic.Topic
 	if topic.Cause != "" && topic.State != adminapi.MirrorStopped {
-		found.add(incomplete, subject, "Mirroring has failed: "+topic.Cause, "")
+		found.add(health.Unknown, subject, "Mirroring has failed: "+topic.Cause, "")
 	}
 	if topic.State == adminapi.MirrorPaused {
-		found.add(note, subject, "It is paused, so new records are not being copied.", "")
+		found.add(health.Notice, subject, "It is paused, so new records are not being copied.", "")
 	}
 	if there, here := len(topic.original.Partitions), len(topic.copy.Partitions); there != here {
 		found.addError(subject, mismatchf("It has %s in the source and %d in the destination.", wording.Count(there, "partition"), here))
@@ -210,7 +212,7 @@ func (v *verification) compareTopic(topic *copiedTopic, found *findings) error {
 	}
 
 	if config.IsDeletionProtected(local.values) && !config.IsDeletionProtected(original.values) {
-		found.add(note, subject, "Only the destination protects it from deletion.", "")
+		found.add(health.Notice, subject, "Only the destination protects it from deletion.", "")
 	}
 
 	topic.configs = original
@@ -289,10 +291,12 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 
 	uncompared := local.start < min(compare.span.start, local.end)
 	if uncompared && (stopped || topic.Unverified != "") {
-		v.add(note, subject, fmt.Sprintf("The source no longer has the offsets below %d, so they were not compared.", compare.span.start), "")
+		v.add(health.Notice, subject,
+			fmt.Sprintf("The source no longer has the offsets below %d, so they were not compared.", compare.span.start), "")
 	}
 	if compare.expired {
-		v.add(note, subject, "The destination has already deleted some of the source's oldest records, as the retention settings allow.", "")
+		v.add(health.Notice, subject,
+			"The destination has already deleted some of the source's oldest records, as the retention settings allow.", "")
 	}
 
 	lagging := local.end < source.logEnd || local.stable < source.stable
@@ -307,7 +311,8 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 			"its clients in the source and run brolga mirror failover NAME --topics TOPIC. " +
 			"If the source was meant to delete them, add --accept-deleted, and the mirror deletes them too.")
 	case source.stable < source.end && local.stable < source.end:
-		v.add(note, subject, fmt.Sprintf("A transaction is open, so committed records were compared up to offset %d.", source.stable), "")
+		v.add(health.Notice, subject,
+			fmt.Sprintf("A transaction is open, so committed records were compared up to offset %d.", source.stable), "")
 	}
 
 	// The source may have grown since its ends were fixed, so the copy is too long only if it also exceeds the current end.
@@ -343,14 +348,14 @@ func (v *verification) compareGroups() error {
 	}
 
 	if slices.ContainsFunc(v.mirrors.Detached, func(t adminapi.MirrorTopic) bool { return v.copied[t.Topic] != nil }) {
-		v.add(note, "group offsets", "They were not compared for the topics of deleted mirrors.", "")
+		v.add(health.Notice, "group offsets", "They were not compared for the topics of deleted mirrors.", "")
 	}
 
 	awaited := map[string]kadm.Offsets{} // a group's topics can belong to several mirrors
 	maps.Copy(listed, local)             // the source does not list a group that the principal may not describe
 	names := where(listed.Groups(), func(name string) bool { return !isShareGroup(listed[name]) })
 	for _, mirror := range v.mirrors.Mirrors {
-		v.addList(warning, "mirror "+mirror.Name, "", describeEach("", mirror.Warnings), "")
+		v.addList(health.Warning, "mirror "+mirror.Name, "", describeEach("", mirror.Warnings), "")
 		unselected, err := v.unselected(mirror.Name, names)
 		if err != nil {
 			return err
@@ -367,7 +372,7 @@ func (v *verification) compareGroups() error {
 
 	v.groups = sortedKeys(awaited)
 	for _, group := range where(v.groups, func(group string) bool { return hasMembers(local[group]) }) {
-		v.add(note, "group "+group, "It has members in the destination, so its offsets were not compared.", "")
+		v.add(health.Notice, "group "+group, "It has members in the destination, so its offsets were not compared.", "")
 		delete(awaited, group)
 	}
 
@@ -402,7 +407,7 @@ func (v *verification) sourceOffsets(m adminapi.Mirror, group string) (kadm.Offs
 
 	offsets.Each(func(o kadm.Offset) { local.Delete(o.Topic, o.Partition) })
 	if len(local) > 0 {
-		v.add(note, "group "+group, "It has offsets for "+listTopics(sortedKeys(local))+" that the source does not have.",
+		v.add(health.Notice, "group "+group, "It has offsets for "+listTopics(sortedKeys(local))+" that the source does not have.",
 			"They have expired there, or were committed in the destination. Check that its consumers should resume at them.")
 	}
 	return offsets, nil
@@ -442,13 +447,13 @@ func (v *verification) compareGroup(group string, awaited kadm.Offsets, found *f
 			continue
 		}
 
-		kind, here := difference, "missing"
+		kind, here := health.Critical, "missing"
 		if exists {
 			here = fmt.Sprint(got.At)
 		}
 		// An offset that lags is inconclusive while the group is moving or the mirror is catching up.
 		if topic.mirroring() && (awaitedOffset.At != latest.At || topic.behind()) && got.At <= lowest {
-			kind = incomplete
+			kind = health.Unknown
 		}
 		found.add(kind, "group "+group,
 			fmt.Sprintf("The offset for %s-%d is %d in the source and %s in the destination.",
@@ -468,14 +473,14 @@ func (v *verification) compareACLs() {
 	case errors.Is(sourceErr, kerr.SecurityDisabled) && errors.Is(localErr, kerr.SecurityDisabled):
 		return
 	case errors.Is(sourceErr, kerr.SecurityDisabled) && localErr == nil:
-		v.add(difference, subject, onlyLocalAuthorizer, "If that is intended, add --skip-acls.")
+		v.add(health.Critical, subject, onlyLocalAuthorizer, "If that is intended, add --skip-acls.")
 		return
 	case sourceErr == nil && errors.Is(localErr, kerr.SecurityDisabled):
-		v.add(difference, subject, "The source has an authorizer, but the destination has none.",
+		v.add(health.Critical, subject, "The source has an authorizer, but the destination has none.",
 			"Set authorizer.class.name. Its clients then need ACLs.")
 		return
 	case sourceErr != nil || localErr != nil:
-		v.add(incomplete, subject, cmp.Or(sourceErr, localErr).Error(), "Run verify as an administrator, or add --skip-acls.")
+		v.add(health.Unknown, subject, cmp.Or(sourceErr, localErr).Error(), "Run verify as an administrator, or add --skip-acls.")
 		return
 	}
 
@@ -485,23 +490,23 @@ func (v *verification) compareACLs() {
 	}
 	wanted := where(originals, func(a acl) bool { return applies(a) || (len(v.topics) == 0 && a.Resource != kmsg.ACLResourceTypeTopic) })
 	for _, a := range without(wanted, copies) {
-		v.add(difference, subject, "Only the source has "+a.String()+".",
+		v.add(health.Critical, subject, "Only the source has "+a.String()+".",
 			"Unless it only keeps moved clients away from the source, run brolga mirror copy-access.")
 	}
 
-	_, err := v.compareRoles(difference, v.source, v.destination, wanted)
+	_, err := v.compareRoles(health.Critical, v.source, v.destination, wanted)
 	v.addError("roles", err)
 	sourceSettings, _ := v.source.settings() // after a failure, the values are reported as unknown
 	localSettings, _ := v.destination.settings()
-	v.compareAuthorizers(difference, note, sourceSettings, localSettings)
+	v.compareAuthorizers(health.Critical, health.Notice, sourceSettings, localSettings)
 
 	stopped := where(topics, func(name string) bool { return v.copied[name].State == adminapi.MirrorStopped })
 	for _, a := range where(without(copies, originals), applies) {
 		if a.allows() && a.Operation == kmsg.ACLOperationWrite && a.covers(kmsg.ACLResourceTypeTopic, stopped) {
-			v.add(note, subject, "Only the destination has "+a.String()+", as is usual once producers have moved.", "")
+			v.add(health.Notice, subject, "Only the destination has "+a.String()+", as is usual once producers have moved.", "")
 			continue
 		}
-		v.add(difference, subject, "Only the destination has "+a.String()+".", "If that is intended, add --skip-acls.")
+		v.add(health.Critical, subject, "Only the destination has "+a.String()+".", "If that is intended, add --skip-acls.")
 	}
 }
 
@@ -514,7 +519,8 @@ func (v *verification) compareUnmirrored() {
 		a.checkUsers()
 		var plan accessPlan
 		a.warnOnError("quotas", plan.compareQuotas(v.source, v.destination))
-		a.addList(warning, "quotas", "The destination does not enforce ", describeEach("", plan.SetQuotas), "Run brolga mirror copy-access.")
+		a.addList(health.Warning, "quotas", "The destination does not enforce ", describeEach("", plan.SetQuotas),
+			"Run brolga mirror copy-access.")
 	}
 	v.all = append(v.all, a.all...)
 }
@@ -537,11 +543,11 @@ func (v *verification) markVerified() {
 				err = errors.New(strings.Join(describeEach("", result.Obstacles), "; "))
 			}
 			if err != nil {
-				v.add(incomplete, "topic "+copied.Topic, "Its records are equal, but it remains unverified: "+err.Error(),
+				v.add(health.Unknown, "topic "+copied.Topic, "Its records are equal, but it remains unverified: "+err.Error(),
 					"Run verify again, as a principal with ALTER on the destination cluster.")
 				continue
 			}
-			v.add(note, "topic "+copied.Topic, "It is now verified.", "")
+			v.add(health.Notice, "topic "+copied.Topic, "It is now verified.", "")
 		}
 	}
 }
@@ -549,25 +555,26 @@ func (v *verification) markVerified() {
 // conclude prints the report. Unless that fails, it returns an ExitError, whose code is 0 if the clusters are equal.
 func (v *verification) conclude() error {
 	result, text, code := "equal", "No differences were found.", 0
-	if n := v.count(warning); n > 0 {
+	if n := v.count(health.Warning); n > 0 {
 		text = "No differences were found in them, but see the " + wording.Count(n, "warning") + " above."
 	}
-	if v.count(incomplete) > 0 {
+	if v.count(health.Unknown) > 0 {
 		result, text, code = "incomplete", "The comparison is incomplete.", exitIncomplete
 	}
-	if n := v.count(difference); n > 0 {
+	if n := v.count(health.Critical); n > 0 {
 		result, text, code = "different", "Found "+wording.Count(n, "difference")+".", exitDifferent
 	}
 
+	report := v.report("difference")
 	if v.cli.JSON {
 		err := v.cli.Result(map[string]any{
-			"result": result, "topics": len(v.copied), "records": v.records.Load(), "groups": len(v.groups), "findings": v.sorted(),
+			"result": result, "topics": len(v.copied), "records": v.records.Load(), "groups": len(v.groups), "findings": report,
 		})
 		if err != nil {
 			return err
 		}
 	} else {
-		v.print(v.env)
+		printReport(v.env, report)
 		v.env.Outf("Compared %s in %s, and %s. %s\n", wording.Count(int(v.records.Load()), "record"),
 			wording.Count(len(v.copied), "topic"), wording.Count(len(v.groups), "group"), text)
 	}
