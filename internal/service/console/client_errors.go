@@ -96,7 +96,7 @@ func clientErrorsProblem(err error) *failure.Error {
 	case adminapi.IsUnsupported(err):
 		return &failure.Error{
 			Status: http.StatusNotImplemented, Code: kerr.UnsupportedVersion.Message,
-			Message: "Apache Kafka and earlier releases of brolga do not report denials or other client errors.",
+			Message: "Apache Kafka does not report denials or other client errors.",
 			Hint:    "Search the logs instead.",
 		}
 	case errors.Is(err, wire.ClusterAuthorizationFailed):

@@ -150,7 +150,7 @@ func checkNewCluster(in *view.NewCluster) error {
 
 	in.BootstrapServers = servers
 
-	// Java clients need these beside PEM text. They are not stored, because earlier releases drop a cluster that has them.
+	// Java clients need these beside PEM text, but VisitorSecurity rejects them.
 	for _, key := range []string{"ssl.truststore.type", "ssl.keystore.type"} {
 		if strings.EqualFold(in.Properties[key], "PEM") {
 			delete(in.Properties, key)

@@ -162,7 +162,7 @@ type savedState struct {
 
 type savedCluster struct {
 	view.NewCluster
-	ID    string `json:"id,omitempty"`    // earlier releases derived it from the name at each start
+	ID    string `json:"id,omitempty"`    // if it is missing, openAdded derives it from the name
 	Owner string `json:"owner,omitempty"` // "" if all users share the cluster
 }
 
@@ -192,7 +192,7 @@ func (cs *clusters) load() error {
 
 	cs.searches = saved.Searches
 	for _, c := range saved.Clusters {
-		if _, err := connpool.VisitorSecurity(c.Properties); err != nil { // earlier releases accepted malformed JAAS lines
+		if _, err := connpool.VisitorSecurity(c.Properties); err != nil { // the file may hold a malformed JAAS line
 			cs.server.log.Warn("Dropping a saved cluster with invalid properties; add it again", "cluster", wording.Clip(c.Name, 100), "err", err)
 			continue
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -187,27 +186,21 @@ func queryBrokers[T any](ctx context.Context, survey *flowSurvey, operation stri
 	return slices.DeleteFunc(results, func(r *T) bool { return r == nil })
 }
 
-// warnings returns a sentence for each reason why the clients of some brokers are missing.
+// warnings returns a sentence that names the brokers whose clients are missing, if there are any.
 func (s *flowSurvey) warnings() []string {
-	ids := map[string][]string{}
+	var ids []string
 	for i, err := range s.errs {
-		reason := "no response"
-		if adminapi.IsUnsupported(err) {
-			reason = "earlier release"
-		}
 		if err != nil {
-			ids[reason] = append(ids[reason], text(s.brokers[i].ID))
+			ids = append(ids, text(s.brokers[i].ID))
 		}
+	}
+	if len(ids) == 0 {
+		return nil
 	}
 
-	var all []string
-	for _, reason := range slices.Sorted(maps.Keys(ids)) {
-		noun := "broker"
-		if len(ids[reason]) > 1 {
-			noun = "brokers"
-		}
-		all = append(all, fmt.Sprintf("The clients of %s %s are missing (%s), so rates may be too low.",
-			noun, strings.Join(ids[reason], ", "), reason))
+	noun := "broker"
+	if len(ids) > 1 {
+		noun = "brokers"
 	}
-	return all
+	return []string{fmt.Sprintf("The clients of %s %s are missing (no response), so rates may be too low.", noun, strings.Join(ids, ", "))}
 }

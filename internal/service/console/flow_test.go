@@ -55,19 +55,14 @@ func TestFlowsOfSeveralBrokersAreAddedUp(t *testing.T) {
 	}
 }
 
-func TestMissingBrokersAreNamedOncePerReason(t *testing.T) {
+func TestMissingBrokersAreNamedInOneWarning(t *testing.T) {
 	s := flowSurvey{
 		brokers: []clusterinfo.Broker{{ID: 1}, {ID: 2}, {ID: 3}, {ID: 4}},
-		errs:    []error{nil, context.DeadlineExceeded, wire.UnsupportedVersion, wire.BrokerNotAvailable},
+		errs:    []error{nil, context.DeadlineExceeded, nil, wire.BrokerNotAvailable},
 	}
 	got := s.warnings()
-	if len(got) != 2 {
-		t.Fatalf("got the warnings %q, want 2", got)
-	}
-	for i, want := range []string{"broker 3 are missing (earlier release)", "brokers 2, 4"} {
-		if !strings.Contains(got[i], want) {
-			t.Errorf("warning %q lacks %q", got[i], want)
-		}
+	if len(got) != 1 || !strings.Contains(got[0], "brokers 2, 4 are missing (no response)") {
+		t.Errorf("got the warnings %q, want one about brokers 2 and 4", got)
 	}
 }
 

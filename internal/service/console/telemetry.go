@@ -117,7 +117,7 @@ func (k *cluster) addTelemetryClients(ctx context.Context, search string, result
 	for i, b := range meta.Brokers {
 		switch {
 		case adminapi.IsUnsupported(errs[i]):
-			result.Unsupported = "Brokers that run Apache Kafka or an earlier release of brolga do not report the metrics of their clients."
+			result.Unsupported = "Brokers that run Apache Kafka do not report the metrics of their clients."
 		case errs[i] != nil:
 			result.Warnings = append(result.Warnings, fmt.Sprintf("The clients of broker %d are missing: %v", b.ID, errs[i]))
 		case results[i] != nil:

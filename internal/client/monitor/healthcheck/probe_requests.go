@@ -264,7 +264,7 @@ func (e *endpoint) readStorageStatus(ctx context.Context, prober *Prober) error 
 	return nil
 }
 
-// callIfSupported runs an operation of the Admin API. It leaves result unchanged if the broker runs an earlier release.
+// callIfSupported runs an operation of the Admin API. It leaves result unchanged if the broker lacks it, as Apache Kafka does.
 func callIfSupported[T any](ctx context.Context, b *kgo.Broker, operation string, result *T) error {
 	v, err := adminapi.Call[T](ctx, b, operation, nil)
 	if err == nil {

@@ -49,7 +49,7 @@ function Content({ state, onChanged }: { state: Backups; onChanged: () => void }
   if (state.unsupported)
     return (
       <Empty title="Backups are not available" guide="operate/backup">
-        This cluster runs Apache Kafka or an earlier release of brolga.
+        This cluster does not run brolga.
       </Empty>
     );
 

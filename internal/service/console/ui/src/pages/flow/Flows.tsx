@@ -44,8 +44,8 @@ export function Flows({ flow, rows, hideOwn }: { flow: DataFlow; rows: number; h
     <div className={css.flows}>
       {flow.unsupported && (
         <Note level="info">
-          This cluster runs Apache Kafka or an earlier release of brolga, which does not report its clients. Rates come from offsets, and
-          only consumers in a group are listed.
+          This cluster does not run brolga, so it does not report its clients. Rates come from offsets, and only consumers in a group are
+          listed.
         </Note>
       )}
       {flow.warnings.length > 0 && (

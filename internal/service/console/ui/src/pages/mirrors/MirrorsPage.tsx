@@ -35,7 +35,7 @@ function Content({ state }: { state: Mirrors }) {
   if (state.unsupported)
     return (
       <Empty title="Mirroring is not available" guide="operate/mirroring">
-        This cluster runs Apache Kafka or an earlier release of brolga.
+        This cluster does not run brolga.
       </Empty>
     );
   if (state.mirrors.length === 0)

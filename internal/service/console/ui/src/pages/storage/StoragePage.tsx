@@ -26,7 +26,7 @@ function Content({ storage }: { storage: Storage }) {
   if (storage.unsupported)
     return (
       <Empty title="Tiered storage is not reported" guide="operate/tiered-storage">
-        This cluster runs Apache Kafka or an earlier release of brolga.
+        This cluster does not run brolga.
       </Empty>
     );
   if (!storage.inUse && !incomplete)

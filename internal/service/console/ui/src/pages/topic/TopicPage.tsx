@@ -1,5 +1,5 @@
 import { lazy, Suspense, useState } from "react";
-import { Link, Redirect, useLocation } from "wouter";
+import { Link, useLocation } from "wouter";
 import { useLive } from "../../api/live.ts";
 import { seg } from "../../api/client.ts";
 import type { Topic } from "../../api/types.ts";
@@ -155,7 +155,6 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
       {tab === "config" && <ConfigTab topic={topic} isProtected={Boolean(details?.protected)} />}
       {tab === "access" && <AccessCheck topic={topic} />}
       {tab === "flow" && <DataFlowTab topic={topic} />}
-      {tab === "producers" && <Redirect to={tabUrl("flow")} replace />}
       {open && details && (
         <Dialogs open={open} topic={details} onClose={() => setOpen(undefined)} onDeleted={() => setDeletions(deletions + 1)} />
       )}
