@@ -36,6 +36,22 @@ func IDs(brokers []int32) string {
 	return strings.Join(words, ", ")
 }
 
+// Nodes formats node IDs after a noun, as in "broker 2" and "brokers 2, 3".
+func Nodes(noun string, ids []int32) string {
+	if len(ids) != 1 {
+		noun += "s"
+	}
+	return noun + " " + IDs(ids)
+}
+
+// List joins the first items, up to limit, and counts the rest, as in "a, b, c and 2 more".
+func List(items []string, limit int) string {
+	if len(items) <= limit {
+		return strings.Join(items, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(items[:limit], ", "), len(items)-limit)
+}
+
 // Clip truncates s to n bytes and appends an ellipsis if anything was removed.
 func Clip(s string, n int) string {
 	if len(s) <= n {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -163,10 +162,4 @@ func (c *check) checkFsyncPending() {
 }
 
 // firstFew returns "a, b, c, d, e and 2 more".
-func firstFew(items []string) string {
-	const shown = 5
-	if len(items) <= shown {
-		return strings.Join(items, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(items[:shown], ", "), len(items)-shown)
-}
+func firstFew(items []string) string { return wording.List(items, 5) }

@@ -128,7 +128,7 @@ func (e *evaluation) checkRestores(stores []ObjectStore) {
 			Name:    RestoreFailing,
 			Count:   len(failing),
 			Brokers: failing,
-			Summary: "the restore is failing on " + nodes("broker", failing),
+			Summary: "the restore is failing on " + wording.Nodes("broker", failing),
 			Cause:   causes.String() + " Records that have not been downloaded may be unreadable.",
 			Remedy:  "Run brolga restore status. Check that the backup still exists and that the brokers can access its store.",
 		})

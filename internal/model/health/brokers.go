@@ -100,7 +100,7 @@ func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[Brok
 		downCause += fmt.Sprintf(" %s unavailable until a new leader is elected.", wording.CountThat(n, "partition", "is", "are"))
 	}
 	add(BrokerDown, StateDown, "down", downCause,
-		"Start or restart "+nodes("broker", ids[StateDown])+", or repair the network. "+diagnoseNode+" "+
+		"Start or restart "+wording.Nodes("broker", ids[StateDown])+", or repair the network. "+diagnoseNode+" "+
 			"To remove a broker permanently, run brolga cluster decommission. "+
 			"With Apache Kafka, reassign its replicas and unregister it.")
 
@@ -110,7 +110,7 @@ func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[Brok
 
 	add(BrokerIsolated, StateIsolated, "cut off from the active controller",
 		"Other brokers can reach the active controller, which indicates a network partition.",
-		"Restore the network between "+nodes("broker", ids[StateIsolated])+" and the controller listeners. "+diagnoseNode)
+		"Restore the network between "+wording.Nodes("broker", ids[StateIsolated])+" and the controller listeners. "+diagnoseNode)
 
 	add(BrokerFenced, StateFenced, "fenced",
 		"A fenced broker is running but leads no partitions: it is starting, shutting down or missing heartbeats.",
@@ -137,7 +137,7 @@ func serviceWithoutQuorum(brokers Brokers, degraded []Partition, partitionsKnown
 		}
 	}
 	if len(failed) > 0 {
-		return "Clients are not being served on partitions that have an in-sync replica on " + nodes("broker", failed) + "."
+		return "Clients are not being served on partitions that have an in-sync replica on " + wording.Nodes("broker", failed) + "."
 	}
 
 	if !brokers.Probed || !partitionsKnown {
@@ -199,7 +199,7 @@ func (e *evaluation) checkQuorum(quorum Quorum, brokers map[BrokerState][]int32,
 				capitalize(nodesAre("controller", lagging)), len(quorum.Voters)/2+1, len(quorum.Voters)),
 			Remedy: fmt.Sprintf("Start %s, or repair the network to controller %d. "+
 				"A controller with a new disk runs without a vote until you run the commands that its log gives.",
-				nodes("controller", lagging), quorum.Leader),
+				wording.Nodes("controller", lagging), quorum.Leader),
 		})
 	}
 }

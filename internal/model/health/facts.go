@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // BrokerFact is something that a broker has measured or experienced, and that no observer can see from the outside.
@@ -93,7 +95,7 @@ func (e *evaluation) checkFacts(facts []BrokerFact) {
 		slices.Sort(finding.Brokers)
 		finding.Brokers = slices.Compact(finding.Brokers)
 		finding.Count = len(finding.Brokers)
-		finding.Summary = fmt.Sprintf(text.summary, nodes("broker", finding.Brokers))
+		finding.Summary = fmt.Sprintf(text.summary, wording.Nodes("broker", finding.Brokers))
 		finding.Cause = joinSentences(causes)
 		if len(finding.Quotas) > 0 {
 			finding.Command = describeQuota(finding.Quotas[0])

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // Name identifies a type of finding. Names are stable: they appear in the console's API, in the output
@@ -238,12 +240,7 @@ func pluralize(n int, singular, plural string) string {
 const maxListed = 3
 
 // shortList returns "a, b, c and 2 more".
-func shortList(items []string) string {
-	if len(items) <= maxListed {
-		return strings.Join(items, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(items[:maxListed], ", "), len(items)-maxListed)
-}
+func shortList(items []string) string { return wording.List(items, maxListed) }
 
 // joinAnd returns "a, b and c". items must not be empty.
 func joinAnd(items []string) string {
@@ -263,16 +260,7 @@ func joinSentences(all []string) string {
 	return fmt.Sprintf("%s (%d more not shown.)", strings.Join(all[:maxListed], " "), len(all)-maxListed)
 }
 
-// nodes returns "broker 2" or "brokers 2, 3".
-func nodes(noun string, ids []int32) string {
-	words := make([]string, len(ids))
-	for i, id := range ids {
-		words[i] = fmt.Sprint(id)
-	}
-	return pluralize(len(ids), noun, noun+"s") + " " + strings.Join(words, ", ")
-}
-
 // nodesAre returns "broker 2 is" or "brokers 2, 3 are".
 func nodesAre(noun string, ids []int32) string {
-	return nodes(noun, ids) + pluralize(len(ids), " is", " are")
+	return wording.Nodes(noun, ids) + pluralize(len(ids), " is", " are")
 }

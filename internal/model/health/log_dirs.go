@@ -77,7 +77,7 @@ func (e *evaluation) checkLogDirs(dirs []LogDir) {
 
 		if len(causes) > 0 {
 			finding.Count = len(causes)
-			finding.Summary = kind.summary + nodes("broker", finding.Brokers)
+			finding.Summary = kind.summary + wording.Nodes("broker", finding.Brokers)
 			finding.Cause = joinSentences(causes) + kind.effect
 			e.add(finding)
 		}

@@ -73,7 +73,7 @@ func (m *mergedError) place() string {
 	for _, name := range distinct(m.names) {
 		on := ""
 		if ids := m.brokers[name]; len(ids) > 0 {
-			on = " on " + nodes("broker", ids)
+			on = " on " + wording.Nodes("broker", ids)
 		}
 		order = append(order, on)
 		names[on] = append(names[on], name)
@@ -165,7 +165,7 @@ func connectionFailures(brokers []Broker) []string {
 
 	var result []string
 	for _, reason := range distinct(reasons) {
-		subject := nodes("broker", ids[reason]) + " at " + shortList(addresses[reason])
+		subject := wording.Nodes("broker", ids[reason]) + " at " + shortList(addresses[reason])
 		if len(ids[reason]) > 1 {
 			subject = "each of " + subject // the verb of a reason is singular
 		}

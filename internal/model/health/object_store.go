@@ -55,7 +55,7 @@ func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
 
 		if errs.count > 0 {
 			errs.fillIn(&finding)
-			finding.Summary = summary + nodes("broker", finding.Brokers)
+			finding.Summary = summary + wording.Nodes("broker", finding.Brokers)
 			finding.Cause += effect
 			e.add(finding)
 		}

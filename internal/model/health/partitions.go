@@ -51,7 +51,7 @@ func (e *evaluation) checkPartitions(degraded []Partition, facts []BrokerFact) {
 		finding.Count = len(names)
 		slices.Sort(finding.Brokers)
 		finding.Command = []string{"kafka-topics", "--describe", option}
-		describe(&finding, shortList(names), nodes("broker", finding.Brokers))
+		describe(&finding, shortList(names), wording.Nodes("broker", finding.Brokers))
 		finding.Topics = distinct(append(finding.Topics, internal...))
 		if len(internal) > 0 { // Partitions.Total leaves them out
 			finding.Summary += fmt.Sprintf(" (%d in internal topics)", len(internal))

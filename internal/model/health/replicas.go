@@ -2,6 +2,8 @@ package health
 
 import (
 	"slices"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // ReplicaProblem is a problem that a broker has with one of its replicas.
@@ -60,7 +62,7 @@ func (e *evaluation) checkReplicas(reported []ReplicaProblem) {
 
 		if causes.count > 0 {
 			causes.fillIn(&finding)
-			finding.Summary += nodes("broker", finding.Brokers)
+			finding.Summary += wording.Nodes("broker", finding.Brokers)
 			e.add(finding)
 		}
 	}

@@ -3,12 +3,12 @@ package console
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
@@ -188,19 +188,14 @@ func queryBrokers[T any](ctx context.Context, survey *flowSurvey, operation stri
 
 // warnings returns a sentence that names the brokers whose clients are missing, if there are any.
 func (s *flowSurvey) warnings() []string {
-	var ids []string
+	var ids []int32
 	for i, err := range s.errs {
 		if err != nil {
-			ids = append(ids, text(s.brokers[i].ID))
+			ids = append(ids, s.brokers[i].ID)
 		}
 	}
 	if len(ids) == 0 {
 		return nil
 	}
-
-	noun := "broker"
-	if len(ids) > 1 {
-		noun = "brokers"
-	}
-	return []string{fmt.Sprintf("The clients of %s %s are missing (no response), so rates may be too low.", noun, strings.Join(ids, ", "))}
+	return []string{"The clients of " + wording.Nodes("broker", ids) + " are missing (no response), so rates may be too low."}
 }

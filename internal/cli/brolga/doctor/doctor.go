@@ -3,7 +3,6 @@ package doctor
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -202,7 +201,7 @@ func (d *doctor) printFinding(f result) {
 	}
 	causeNamesBrokers := f.Kind == kindFinding && f.Cause != ""
 	if len(f.Brokers) > 0 && !causeNamesBrokers {
-		title += " (" + brokersText(f.Brokers) + ")"
+		title += " (" + wording.Nodes("broker", f.Brokers) + ")"
 	}
 
 	d.env.Outf("\n%-8s %s\n", strings.ToUpper(f.Level), title)
@@ -212,13 +211,6 @@ func (d *doctor) printFinding(f result) {
 	for _, command := range f.Fix {
 		d.env.Outln("         " + command)
 	}
-}
-
-func brokersText(ids []int32) string {
-	if len(ids) == 1 {
-		return fmt.Sprintf("broker %d", ids[0])
-	}
-	return "brokers " + adminclient.JoinIDs(ids, ", ")
 }
 
 // command returns one of brolga's own commands, with the flags that connect to the same cluster.

@@ -6,7 +6,9 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"text/tabwriter"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -75,21 +77,12 @@ func (d *doctor) printRoutes() {
 	if len(d.report.Listeners) == 0 {
 		return
 	}
-	rows := [][]string{{"LISTENER", "PROTOCOL", "BROKER", "ADVERTISED ADDRESS", "STATUS"}}
+
+	w := tabwriter.NewWriter(d.env.Stdout, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, "\nLISTENER\tPROTOCOL\tBROKER\tADVERTISED ADDRESS\tSTATUS")
 	for _, r := range d.report.Listeners {
-		rows = append(rows, []string{r.Listener, r.Protocol, fmt.Sprint(r.Broker), r.Address, r.Result})
+		fmt.Fprintf(w, "%s\t%s\t%d\t%s\t%s\n",
+			wording.Escape(r.Listener), wording.Escape(r.Protocol), r.Broker, wording.Escape(r.Address), wording.Escape(r.Result))
 	}
-	width := make([]int, len(rows[0]))
-	for _, row := range rows {
-		for i, cell := range row {
-			width[i] = max(width[i], len(cell))
-		}
-	}
-	d.env.Outln("")
-	for _, row := range rows {
-		for i, cell := range row[:len(row)-1] {
-			d.env.Outf("%-*s  ", width[i], cell)
-		}
-		d.env.Outln(row[len(row)-1])
-	}
+	_ = w.Flush() // Outf ignores errors too
 }

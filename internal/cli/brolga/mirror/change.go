@@ -96,13 +96,7 @@ func listTopics(names []string) string {
 }
 
 // listNames joins the first names, and counts the rest.
-func listNames(names []string) string {
-	const limit = 20
-	if len(names) > limit {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)
-	}
-	return strings.Join(names, ", ")
-}
+func listNames(names []string) string { return wording.List(names, 20) }
 
 // scope names what a change applies to.
 func scope(name string, r *adminapi.MirrorResult) string {
