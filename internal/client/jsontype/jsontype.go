@@ -49,3 +49,11 @@ type Millis int64
 
 // Enum is a string type with a fixed set of values.
 type Enum interface{ Values() []string }
+
+// OrZero returns the value of an optional field, or the zero value if it is nil.
+func OrZero[T any](p *T) (value T) {
+	if p != nil {
+		value = *p
+	}
+	return value
+}

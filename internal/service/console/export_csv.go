@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 )
@@ -66,12 +67,7 @@ func writeRow(table *csv.Writer, d records.DecodedRecord) error {
 }
 
 // cell returns the CSV cell for an optional text.
-func cell(s *string) string {
-	if s == nil {
-		return ""
-	}
-	return safeCell(*s)
-}
+func cell(s *string) string { return safeCell(jsontype.OrZero(s)) }
 
 // safeCell prefixes an apostrophe to a CSV cell that a spreadsheet would otherwise evaluate as a formula.
 func safeCell(s string) string {

@@ -406,13 +406,13 @@ func (c *call) subscriptionView(sub view.Subscription) (any, error) {
 	case view.SubOverview:
 		return c.overview()
 	case view.SubTopics:
-		return c.listTopics(valueOrZero(sub.Topics))
+		return c.listTopics(jsontype.OrZero(sub.Topics))
 	case view.SubTopic:
 		return c.topic()
 	case view.SubTopicGroups:
-		return c.topicGroups(valueOrZero(sub.Groups))
+		return c.topicGroups(jsontype.OrZero(sub.Groups))
 	case view.SubGroups:
-		return c.listGroups(valueOrZero(sub.Groups))
+		return c.listGroups(jsontype.OrZero(sub.Groups))
 	case view.SubGroup:
 		return c.group()
 	case view.SubBrokers:
@@ -422,22 +422,13 @@ func (c *call) subscriptionView(sub view.Subscription) (any, error) {
 	case view.SubReassignments:
 		return c.reassignments()
 	case view.SubEvents:
-		return c.listEvents(valueOrZero(sub.Events))
+		return c.listEvents(jsontype.OrZero(sub.Events))
 	case view.SubLearn:
-		return c.learnFacts(valueOrZero(sub.Learn))
+		return c.learnFacts(jsontype.OrZero(sub.Learn))
 	case view.SubTransactions:
-		return c.listTransactions(valueOrZero(sub.Transactions))
+		return c.listTransactions(jsontype.OrZero(sub.Transactions))
 	case view.SubTransaction:
 		return c.transaction()
 	}
 	return nil, failure.Invalid("kind", "Unknown subscription kind.")
-}
-
-// valueOrZero returns the value, or the zero value for nil.
-func valueOrZero[T any](p *T) T {
-	if p == nil {
-		var zero T
-		return zero
-	}
-	return *p
 }

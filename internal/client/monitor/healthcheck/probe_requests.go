@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/health"
@@ -154,9 +155,9 @@ func (e *endpoint) describeCluster(ctx context.Context, prober *Prober) error {
 
 	e.controller, e.live, e.registered = resp.ControllerID, nil, nil
 	for _, n := range resp.Brokers {
-		broker := clusterinfo.Broker{ID: n.NodeID, Host: n.Host, Port: n.Port, Online: !n.IsFenced}
-		if n.Rack != nil {
-			broker.Rack = *n.Rack
+		broker := clusterinfo.Broker{
+			ID: n.NodeID, Host: n.Host, Port: n.Port, Online: !n.IsFenced,
+			Rack: jsontype.OrZero(n.Rack),
 		}
 		if broker.Online {
 			e.live = append(e.live, broker)
@@ -188,9 +189,9 @@ func describeClusterByMetadata(ctx context.Context, b *kgo.Broker, operations bo
 		return nil, err
 	}
 
-	resp := &kmsg.DescribeClusterResponse{ControllerID: m.ControllerID, ClusterAuthorizedOperations: m.AuthorizedOperations}
-	if m.ClusterID != nil {
-		resp.ClusterID = *m.ClusterID
+	resp := &kmsg.DescribeClusterResponse{
+		ControllerID: m.ControllerID, ClusterAuthorizedOperations: m.AuthorizedOperations,
+		ClusterID: jsontype.OrZero(m.ClusterID),
 	}
 	for _, n := range m.Brokers {
 		resp.Brokers = append(resp.Brokers, kmsg.DescribeClusterResponseBroker{NodeID: n.NodeID, Host: n.Host, Port: n.Port, Rack: n.Rack})

@@ -17,10 +17,6 @@ import (
 func (s *Sampler) Diagnose(ctx context.Context) health.Observations {
 	const limit = 8 * time.Second
 
-	s.running.Go(func() { s.runTopicConfigs(s.ctx) })
-	for _, run := range []func(context.Context, func() time.Time, func() bool){s.Meta.run, s.Ends.run, s.Groups.run, s.Transactions.run} {
-		s.running.Go(func() { run(s.ctx, s.Now, s.watched) })
-	}
 	s.startHealth()
 	s.Touch()
 

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
 )
 
 // addShareMembers fills in the members of share groups (KIP-932). Several members may be assigned the same partition.
@@ -42,9 +43,7 @@ func (g *Group) setShare(described kmsg.ShareGroupDescribeResponseGroup) {
 		member := Member{
 			ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost, Epoch: &m.MemberEpoch, Subscribed: m.SubscribedTopicNames,
 			Assigned: sortedPartitions(m.Assignment.TopicPartitions),
-		}
-		if m.RackID != nil {
-			member.Rack = *m.RackID
+			Rack:     jsontype.OrZero(m.RackID),
 		}
 		g.Members = append(g.Members, member)
 	}

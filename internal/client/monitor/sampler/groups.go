@@ -13,6 +13,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 )
 
@@ -191,9 +192,9 @@ func (g *Group) setClassic(meta *clusterinfo.Metadata, described kadm.DescribedG
 	filter := assignmentFilter{meta: meta}
 	g.Members = make([]Member, 0, len(described.Members))
 	for _, m := range described.Members {
-		member := Member{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost}
-		if m.InstanceID != nil {
-			member.Instance = *m.InstanceID
+		member := Member{
+			ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost,
+			Instance: jsontype.OrZero(m.InstanceID),
 		}
 
 		if assignment, ok := m.Assigned.AsConsumer(); ok {
@@ -244,12 +245,9 @@ func (g *Group) setConsumer(described kmsg.ConsumerGroupDescribeResponseGroup) {
 	g.State, g.Assignor, g.Epoch = described.State, described.AssignorName, &described.Epoch
 	g.Members = make([]Member, 0, len(described.Members))
 	for _, m := range described.Members {
-		member := Member{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost}
-		if m.InstanceID != nil {
-			member.Instance = *m.InstanceID
-		}
-		if m.RackID != nil {
-			member.Rack = *m.RackID
+		member := Member{
+			ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost,
+			Instance: jsontype.OrZero(m.InstanceID), Rack: jsontype.OrZero(m.RackID),
 		}
 
 		member.Assigned = sortedPartitions(m.Assignment.TopicPartitions)

@@ -45,11 +45,13 @@ func (s *Sampler) openHealth() {
 	s.Incidents = cmp.Or(s.Collecting().Incidents, healthcheck.NewIncidents(s.Now))
 }
 
+// startHealth starts all that the health model needs, apart from the sizes of the logs.
 func (s *Sampler) startHealth() {
 	s.StartProbes()
-	s.running.Go(func() { s.Blocked.runWhileWatched(s.ctx, s.Now, s.watched) })
+	s.running.Go(func() { s.runTopicConfigs(s.ctx) })
+	s.startPollers(s.Meta.run, s.Ends.run, s.Groups.run, s.Transactions.run, s.Blocked.runWhileWatched)
 	if len(s.Connect) > 0 {
-		s.running.Go(func() { s.connectors.runWhileWatched(s.ctx, s.Now, s.watched) })
+		s.startPollers(s.connectors.runWhileWatched)
 	}
 }
 

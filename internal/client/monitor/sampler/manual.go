@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
@@ -50,11 +49,7 @@ func (s *Sampler) LoadTopics(ctx context.Context, names ...string) (*clusterinfo
 }
 
 func (s *Sampler) fetchTopics(ctx context.Context, names ...string) (*clusterinfo.Metadata, error) {
-	req := kmsg.NewPtrMetadataRequest()
-	for _, name := range names {
-		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})
-	}
-	resp, err := req.RequestWith(ctx, s.Client)
+	resp, err := newMetadataRequest(names).RequestWith(ctx, s.Client)
 	if err != nil {
 		return nil, err
 	}

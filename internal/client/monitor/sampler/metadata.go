@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/monitor/healthcheck"
 )
 
@@ -33,11 +34,20 @@ func (s *Sampler) FetchMetadata(ctx context.Context, prev *clusterinfo.Metadata)
 	return m, nil
 }
 
+// newMetadataRequest asks for the named topics, or for all topics if there are no names.
+func newMetadataRequest(names []string) *kmsg.MetadataRequest {
+	req := kmsg.NewPtrMetadataRequest()
+	for _, name := range names {
+		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})
+	}
+	return req
+}
+
 // newMetadata converts a response, omitting the topics that do not exist. prev may be nil.
 func (s *Sampler) newMetadata(resp *kmsg.MetadataResponse, prev *clusterinfo.Metadata) *clusterinfo.Metadata {
-	meta := &clusterinfo.Metadata{At: s.Now(), Controller: resp.ControllerID, Topics: make(map[string]*clusterinfo.Topic, len(resp.Topics))}
-	if resp.ClusterID != nil {
-		meta.ClusterID = *resp.ClusterID
+	meta := &clusterinfo.Metadata{
+		At: s.Now(), Controller: resp.ControllerID, Topics: make(map[string]*clusterinfo.Topic, len(resp.Topics)),
+		ClusterID: jsontype.OrZero(resp.ClusterID),
 	}
 
 	for _, t := range resp.Topics {
@@ -112,11 +122,7 @@ func addBrokers(meta *clusterinfo.Metadata, resp *kmsg.MetadataResponse, prev *c
 	}
 
 	for _, b := range clusterinfo.LiveBrokers(resp) {
-		rack := ""
-		if b.Rack != nil {
-			rack = *b.Rack
-		}
-		known[b.NodeID] = clusterinfo.Broker{ID: b.NodeID, Host: b.Host, Port: b.Port, Rack: rack, Online: true}
+		known[b.NodeID] = clusterinfo.Broker{ID: b.NodeID, Host: b.Host, Port: b.Port, Rack: jsontype.OrZero(b.Rack), Online: true}
 	}
 
 	for _, b := range known {

@@ -45,11 +45,8 @@ func (s *Sampler) AuthorizedOperations(ctx context.Context, kind auth.ResourceTy
 
 // TopicOperations returns the current user's permissions on those of the topics that it can describe.
 func (s *Sampler) TopicOperations(ctx context.Context, names ...string) map[string]Operations {
-	req := kmsg.NewPtrMetadataRequest()
+	req := newMetadataRequest(names)
 	req.IncludeTopicAuthorizedOperations = true
-	for _, name := range names {
-		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})
-	}
 	resp, err := req.RequestWith(ctx, s.Client)
 	if err != nil {
 		return nil

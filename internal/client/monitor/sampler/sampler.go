@@ -85,7 +85,6 @@ func Open(ctx context.Context, id string, opts Options, log *slog.Logger, now fu
 	s.LogDirs = newPoller(5*time.Second, time.Minute, s.fetchLogDirs)
 	s.metrics = newMetricsSource(pool.DialTLS)
 	s.BrokerMetrics = newPoller(watchedSampleInterval, unwatchedInterval, s.fetchBrokerMetrics)
-	s.BrokerMetrics.onUpdate = func(_, _ *BrokerMetrics) { s.Changes.Add(1) }
 	s.Transactions = newPoller(time.Second, 0, s.fetchTransactions)
 	s.TransactionalIDs = newPoller(2*time.Second, 0, s.fetchTransactionalIDs)
 	s.Published = newPoller(10*time.Second, unwatchedInterval, s.fetchPublished)
@@ -101,15 +100,21 @@ func Open(ctx context.Context, id string, opts Options, log *slog.Logger, now fu
 	s.MaxTransactionMs.Store(defaultMaxTxnMs)
 
 	s.Meta.onUpdate = s.onMetadata
-	s.Ends.onUpdate = func(_, _ *Ends) { s.Changes.Add(1) }
 	s.Groups.onUpdate = s.onGroups
-	s.LogDirs.onUpdate = func(_, _ *LogDirs) { s.Changes.Add(1) }
-	s.Transactions.onUpdate = func(_, _ *Transactions) { s.Changes.Add(1) }
-	s.TransactionalIDs.onUpdate = func(_, _ *TransactionalIDs) { s.Changes.Add(1) }
+	countUpdates(s, s.Ends)
+	countUpdates(s, s.LogDirs)
+	countUpdates(s, s.BrokerMetrics)
+	countUpdates(s, s.Transactions)
+	countUpdates(s, s.TransactionalIDs)
 
 	s.openHealth()
 	s.ctx, s.stop = context.WithCancel(ctx)
 	return s, nil
+}
+
+// countUpdates makes each result of a poller increment s.Changes.
+func countUpdates[T any](s *Sampler, p *Poller[T]) {
+	p.onUpdate = func(_, _ *T) { s.Changes.Add(1) }
 }
 
 // scaledInterval returns a function that computes a polling interval proportional to the number of partitions, up to
@@ -147,15 +152,16 @@ func (s *Sampler) Start() {
 	}
 
 	s.running.Go(func() { s.awaitVersion(s.ctx) })
-	s.running.Go(func() { s.runTopicConfigs(s.ctx) })
-	for _, run := range []func(context.Context, func() time.Time, func() bool){
-		s.Meta.run, s.Ends.run, s.Groups.run, s.LogDirs.run, s.BrokerMetrics.run, s.Transactions.run, s.TransactionalIDs.run,
-		s.grants.run, s.Published.run,
-	} {
-		s.running.Go(func() { run(s.ctx, s.Now, s.watched) })
-	}
+	s.startPollers(s.LogDirs.run, s.BrokerMetrics.run, s.TransactionalIDs.run, s.grants.run, s.Published.run)
 	s.running.Go(func() { s.Producers.Run(s.ctx) })
 	s.startHealth()
+}
+
+// startPollers runs each loop in a goroutine of its own.
+func (s *Sampler) startPollers(loops ...func(context.Context, func() time.Time, func() bool)) {
+	for _, run := range loops {
+		s.running.Go(func() { run(s.ctx, s.Now, s.watched) })
+	}
 }
 
 // Close stops polling and closes the connections.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
 )
 
 // Topology is the topology of a streams group (KIP-1071).
@@ -125,13 +126,10 @@ func (g *Group) setStreams(described *kmsg.StreamsGroupDescribeResponseGroup, me
 			Warmup: tasksOf(m.Assignment.WarmupTasks), TargetActive: tasksOf(m.TargetAssignment.ActiveTasks),
 			RestoreLag: restoreLags(m.TaskOffsets, m.TaskEndOffsets),
 		}
-		member := Member{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost, Epoch: new(m.MemberEpoch), Streams: details,
-			Assigned: partitions(details.Active), Target: partitions(details.TargetActive)}
-		if m.InstanceID != nil {
-			member.Instance = *m.InstanceID
-		}
-		if m.RackID != nil {
-			member.Rack = *m.RackID
+		member := Member{
+			ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost, Epoch: new(m.MemberEpoch), Streams: details,
+			Assigned: partitions(details.Active), Target: partitions(details.TargetActive),
+			Instance: jsontype.OrZero(m.InstanceID), Rack: jsontype.OrZero(m.RackID),
 		}
 		g.Members = append(g.Members, member)
 	}
