@@ -168,7 +168,7 @@ func (c *call) abortHanging(cluster *cluster, txn *sampler.Transaction) (view.Ab
 		}
 		lastWrite = max(lastWrite, partition.Last)
 		commands = append(commands, cluster.ToolCommand("kafka-transactions", "abort", "--topic", partition.Topic,
-			"--partition", strconv.Itoa(int(partition.Partition)),
+			"--partition", text(partition.Partition),
 			"--start-offset", strconv.FormatInt(partition.From, 10)).String())
 		// The marker is an abort marker, because Committed is left false.
 		marker := kmsg.NewWriteTxnMarkersRequestMarker()

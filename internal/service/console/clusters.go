@@ -362,25 +362,23 @@ func (cs *clusters) list() []*cluster {
 }
 
 func (cs *clusters) find(id string) *cluster {
-	cs.mu.Lock()
-	defer cs.mu.Unlock()
-	i := slices.IndexFunc(cs.all, func(cluster *cluster) bool { return cluster.ID == id })
-	if i < 0 {
-		return nil
-	}
-	return cs.all[i]
+	return cs.first(func(k *cluster) bool { return k.ID == id })
 }
 
 // secured returns the cluster that users log in to with their own credentials, or nil. The returned cluster is a
 // template and sends no requests; each user has separate connections.
 func (cs *clusters) secured() *cluster {
+	return cs.first(func(k *cluster) bool { return len(k.Mechanisms) > 0 })
+}
+
+// first returns the first cluster that matches, or nil.
+func (cs *clusters) first(matches func(*cluster) bool) *cluster {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
-	i := slices.IndexFunc(cs.all, func(cluster *cluster) bool { return len(cluster.Mechanisms) > 0 })
-	if i < 0 {
-		return nil
+	if i := slices.IndexFunc(cs.all, matches); i >= 0 {
+		return cs.all[i]
 	}
-	return cs.all[i]
+	return nil
 }
 
 // add adds a cluster entered by a user. If owner is not empty, the cluster is visible only to that user.

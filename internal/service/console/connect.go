@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"net"
-	"strconv"
 	"strings"
 	"time"
 
@@ -79,7 +78,7 @@ func clientAddress(servers string) view.ClientAddress {
 // addresses returns the bootstrap addresses for clients on the host and for clients in containers.
 func (k *cluster) addresses(all []sampler.Advertised) (host, inside string) {
 	for _, a := range all {
-		address := net.JoinHostPort(a.Host, strconv.Itoa(int(a.Port)))
+		address := net.JoinHostPort(a.Host, text(a.Port))
 		if isLoopback(a.Host) {
 			host = cmp.Or(host, address)
 		} else {

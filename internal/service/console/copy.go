@@ -240,7 +240,7 @@ func (j *copyJob) record(r *kgo.Record) *kgo.Record {
 	if j.in.AddOriginHeads {
 		copied.Headers = append(append([]kgo.RecordHeader{}, r.Headers...),
 			kgo.RecordHeader{Key: "brolga-origin-topic", Value: []byte(r.Topic)},
-			kgo.RecordHeader{Key: "brolga-origin-partition", Value: []byte(strconv.Itoa(int(r.Partition)))},
+			kgo.RecordHeader{Key: "brolga-origin-partition", Value: []byte(text(r.Partition))},
 			kgo.RecordHeader{Key: "brolga-origin-offset", Value: []byte(strconv.FormatInt(r.Offset, 10))})
 	}
 	return copied

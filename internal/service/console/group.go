@@ -158,11 +158,10 @@ func (c *call) queue(query view.QueueQuery) (view.Queue, error) {
 	result := view.Queue{Configs: map[string]string{}}
 	var returned map[clusterinfo.TopicPartition]int64
 	// Brokers log denials, so a request that was recently denied is not repeated.
-	key := failure.DenialKey{Request: "ReadShareGroupState"}
-	if err = cluster.Denials.Recent(key, cluster.Now()); err == nil {
+	err = cluster.Denials.UnlessDenied(failure.DenialKey{Request: "ReadShareGroupState"}, cluster.Now, func() error {
 		returned, err = cluster.Returned(c, group.Name, partitions)
-		cluster.Denials.Record(key, cluster.Now(), err)
-	}
+		return err
+	})
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
 		result.Problem = "You need CLUSTER_ACTION on the cluster to see released records."
 	} else if err != nil {

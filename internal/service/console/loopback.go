@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -75,7 +74,7 @@ func (k *cluster) advertisesLoopback(ctx context.Context, port string) bool {
 			continue
 		}
 
-		id := strconv.Itoa(int(b.ID))
+		id := text(b.ID)
 		configs, _ := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, []string{"advertised.listeners"}) // best effort
 		for _, entry := range configs[id] {
 			if entry.Value == nil {

@@ -65,21 +65,15 @@ func typeOf[T any]() reflect.Type {
 // noInput returns an endpoint that takes neither query parameters nor a body.
 func noInput[A any](fn func(*call) (A, error)) endpoint {
 	return endpoint{form: spec.JSON, response: typeOf[A](), serve: func(c *call) error {
-		a, err := fn(c)
-		return c.respond(a, err)
+		return c.respond(fn(c))
 	}}
 }
 
 // withQuery returns an endpoint that takes query parameters.
 func withQuery[Q, A any](fn func(*call, Q) (A, error)) endpoint {
-	return endpoint{form: spec.JSON, query: typeOf[Q](), response: typeOf[A](), serve: func(c *call) error {
-		var q Q
-		if err := c.readQuery(&q); err != nil {
-			return err
-		}
-		a, err := fn(c, q)
-		return c.respond(a, err)
-	}}
+	e := withRawResponse(spec.JSON, func(c *call, q Q) error { return c.respond(fn(c, q)) })
+	e.response = typeOf[A]()
+	return e
 }
 
 // withBody returns an endpoint that takes a request body but does not modify the cluster.
@@ -89,8 +83,7 @@ func withBody[B, A any](fn func(*call, B) (A, error)) endpoint {
 		if err := c.readBody(&b); err != nil {
 			return err
 		}
-		a, err := fn(c, b)
-		return c.respond(a, err)
+		return c.respond(fn(c, b))
 	}}
 }
 
@@ -132,17 +125,13 @@ func ndjson[B, E any](changes bool, fn func(*call, B, func(E) error) error) endp
 
 // events returns an endpoint that sends server-sent events until the client disconnects.
 func events[Q, E any](fn func(*call, Q, *eventWriter) error) endpoint {
-	return endpoint{form: spec.SSE, query: typeOf[Q](), response: typeOf[E](), serve: func(c *call) error {
-		var q Q
-		if err := c.readQuery(&q); err != nil {
-			return err
-		}
-		return fn(c, q, newEventWriter(c))
-	}}
+	e := withRawResponse(spec.SSE, func(c *call, q Q) error { return fn(c, q, newEventWriter(c)) })
+	e.response = typeOf[E]()
+	return e
 }
 
-// download returns an endpoint that responds with a file attachment.
-func download[Q any](form spec.Form, fn func(*call, Q) error) endpoint {
+// withRawResponse returns an endpoint that takes query parameters and writes its own response, such as a file attachment.
+func withRawResponse[Q any](form spec.Form, fn func(*call, Q) error) endpoint {
 	return endpoint{form: form, query: typeOf[Q](), serve: func(c *call) error {
 		var q Q
 		if err := c.readQuery(&q); err != nil {

@@ -84,7 +84,7 @@ func (t *routeTable) topics() {
 	t.tag = "topics"
 	const c = "/clusters/{cluster}"
 	t.get(c+"/topics", "listTopics", "List topics, with server-side search, sorting and pagination.", withQuery((*call).listTopics))
-	t.get(c+"/topics.csv", "exportTopics", "Export all matching topics as CSV.", download[view.TopicQuery](spec.CSV, (*call).exportTopics))
+	t.get(c+"/topics.csv", "exportTopics", "Export all matching topics as CSV.", withRawResponse(spec.CSV, (*call).exportTopics))
 	t.get(c+"/topic-defaults", "getTopicDefaults", "Get the default settings for a new topic.", noInput((*call).topicDefaults))
 	t.post(c+"/topics", "createTopic", "Create a topic.", change((*call).CreateTopic))
 	t.post(c+"/topics/bulk", "bulkTopics", "Delete, purge or reconfigure multiple topics.", change((*call).bulkTopics))
@@ -122,7 +122,7 @@ func (t *routeTable) messages() {
 		"connection to cancel.",
 		ndjson[records.MessageQuery, view.ScanEvent](false, (*call).scanMessages))
 	t.get(c+"/messages/export", "exportMessages", "Export the records that match a query as a file.",
-		download[view.ExportQuery](spec.File, (*call).exportMessages))
+		withRawResponse(spec.File, (*call).exportMessages))
 	t.get(c+"/messages/tail", "tailMessages", "Stream new records as server-sent events. Use controlTail to pause and resume.",
 		events[view.TailQuery, view.TailEvent]((*call).tailMessages))
 	t.get(c+"/messages/command", "getMessagesCommand", "Get the command line that prints the records of a query.",
@@ -130,7 +130,7 @@ func (t *routeTable) messages() {
 	t.post("/tails/{stream}", "controlTail", "Pause or resume a live tail.", withBody((*call).controlTail)).Changes = false
 	t.get(c+"/messages/{partition}/{offset}", "getMessage", "Get a single record in full.", withQuery((*call).fullMessage))
 	t.get(c+"/messages/{partition}/{offset}/{part}", "downloadPayload", "Download the raw bytes of a record's key, value or header-<n>.",
-		download[struct{}](spec.File, (*call).downloadPayload))
+		withRawResponse(spec.File, (*call).downloadPayload))
 	t.post(c+"/messages", "produceMessages", "Produce records.", change((*call).produce))
 	t.post(c+"/messages/resend", "resendMessages", "Produce copies of existing records.", change((*call).resend))
 	t.post(c+"/messages/copy", "copyMessages", "Copy the records that match a query to another topic. Streams progress events and a "+
@@ -147,7 +147,7 @@ func (t *routeTable) groups() {
 	const c = "/clusters/{cluster}/groups"
 	t.get(c, "listGroups", "List groups.", withQuery((*call).listGroups))
 	t.get("/clusters/{cluster}/groups.csv", "exportGroups", "Export all matching groups as CSV.",
-		download[view.GroupQuery](spec.CSV, (*call).exportGroups))
+		withRawResponse(spec.CSV, (*call).exportGroups))
 	t.post(c+"/delete", "deleteGroups", "Delete multiple empty groups.", change((*call).DeleteGroups))
 	t.get(c+"/{group}", "getGroup", "Get a group with its members, committed offsets and lag diagnosis.", noInput((*call).group))
 	t.del(c+"/{group}", "deleteGroup", "Delete an empty group.", changeWithoutBody((*call).deleteGroup))

@@ -380,7 +380,7 @@ func (c *call) forSubscription(sub view.Subscription) *call {
 			return sub.Group
 		case "broker":
 			if sub.Broker != nil {
-				return strconv.Itoa(int(*sub.Broker))
+				return text(*sub.Broker)
 			}
 		case "producer":
 			if sub.Producer != nil {

@@ -44,7 +44,7 @@ func (c *call) throttle() (view.Throttle, error) {
 	var names []string
 	for _, b := range meta.Brokers {
 		if b.Online {
-			names = append(names, strconv.Itoa(int(b.ID)))
+			names = append(names, text(b.ID))
 		}
 	}
 	all, err := c.cluster.DescribeConfigs(c, kmsg.ConfigResourceTypeBroker, names, []string{leaderRate, followerRate})
@@ -109,7 +109,7 @@ func (k *cluster) setRates(ctx context.Context, brokers []int32, bytesPerSecond 
 	limit := strconv.FormatInt(bytesPerSecond, 10)
 	for _, id := range brokers {
 		change := manage.ConfigChange{Set: map[string]string{leaderRate: limit, followerRate: limit}}
-		if _, err := k.AlterConfigs(ctx, kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(id)), change, false); err != nil {
+		if _, err := k.AlterConfigs(ctx, kmsg.ConfigResourceTypeBroker, text(id), change, false); err != nil {
 			return err
 		}
 	}
@@ -132,7 +132,7 @@ func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
 
 	names := make([]string, len(current.Brokers))
 	for i, id := range current.Brokers {
-		names[i] = strconv.Itoa(int(id))
+		names[i] = text(id)
 	}
 
 	if in.BytesPerSecond > 0 {
