@@ -81,6 +81,8 @@ type configChange struct {
 	details map[string]string // by key
 }
 
+type pendingConfigs = pending[resources.ConfigChange]
+
 // compareConfigs returns the change that gives a resource the configs in want. It unsets others only if they are pruned.
 func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want map[string]string, have resources.Configs) configChange {
 	change := configChange{
@@ -185,14 +187,13 @@ func (p *Plan) planConfigs(ctx context.Context) error {
 		}
 		change := &Change{Action: action, Resource: "configs", Name: "of the cluster", Details: part.describe(), Risk: risk}
 		change.Line = p.file.sections[Configs]
-		return p.addValidated(ctx, when, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
-			sent := part
+		send := func(ctx context.Context, sent []resources.ConfigChange, dryRun bool) (resources.Results, error) {
 			if dryRun && when == shortenDefaults {
-				sent = all // by then, the safe part will have been applied
+				sent[0] = all.ConfigChange // by then, the safe part will have been applied
 			}
-			_, err := admin.AlterConfigs(ctx, sent.ConfigChange, dryRun) // the risks of the part are already known
-			return nil, err
-		})
+			return admin.AlterConfigBatch(ctx, sent, dryRun)
+		}
+		return addValidated(ctx, p, when, []pendingConfigs{{change, "", part.ConfigChange}}, send)
 	}
 
 	action := Update

@@ -48,11 +48,17 @@ func (p *Plan) planGroups(ctx context.Context) error {
 		planned.Topics[t.Name] = maps.Collect(maps.All(t.Configs)) // nil would mean that the topic is not created
 	}
 
+	var names []string
 	for _, entry := range groups {
-		have, err := admin.Configs(ctx, kmsg.ConfigResourceTypeGroupConfig, entry.Name)
-		if err != nil {
-			return err
-		}
+		names = append(names, entry.Name)
+	}
+	have, err := admin.Configs(ctx, kmsg.ConfigResourceTypeGroupConfig, names...)
+	if err != nil {
+		return err
+	}
+
+	var changes []pendingConfigs
+	for _, entry := range groups {
 		diff := p.compareConfigs(kmsg.ConfigResourceTypeGroupConfig, entry.Name, entry.Configs, have[entry.Name])
 		p.Warnings = append(p.Warnings, admin.GroupWarnings(ctx, diff.ConfigChange, have[entry.Name], planned)...)
 		if len(diff.details) == 0 {
@@ -64,14 +70,9 @@ func (p *Plan) planGroups(ctx context.Context) error {
 		if len(have[entry.Name].Dynamic) == 0 {
 			change.Action = Create
 		}
-		err = p.addValidated(ctx, changeGroups, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
-			return admin.AlterConfigs(ctx, diff.ConfigChange, dryRun)
-		})
-		if err != nil {
-			return err
-		}
+		changes = append(changes, pendingConfigs{change, entry.Name, diff.ConfigChange})
 	}
-	return nil
+	return addValidated(ctx, p, changeGroups, changes, admin.AlterConfigBatch)
 }
 
 func (e *exporter) exportGroups(ctx context.Context) error {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
-	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 )
@@ -51,6 +50,8 @@ type Change struct {
 	Line int `json:"line,omitempty"`
 	// Applied is set once the cluster has accepted the change.
 	Applied bool `json:"applied"`
+
+	err error // why the cluster has rejected it, although the request succeeded
 }
 
 // String returns a phrase such as "create topic orders".
@@ -79,7 +80,7 @@ const (
 	deleteDenials
 )
 
-// step makes changes with one request.
+// step makes changes with one request. If run returns nil, it has made all of them except those that have an err.
 type step struct {
 	phase   phase
 	changes []*Change
@@ -186,30 +187,6 @@ func (p *Plan) add(when phase, c *Change, run func(context.Context) error) {
 	p.steps = append(p.steps, step{phase: when, changes: []*Change{c}, run: run})
 }
 
-// sender sends a change, or only has the cluster validate it and returns its risks.
-type sender func(ctx context.Context, dryRun bool) (resources.Risks, error)
-
-// addValidated adds a change whose request has a validate-only mode. If the cluster rejects it, that is a problem of the
-// file. The result is an error only if the cluster is unavailable, in which case further requests would just time out too.
-func (p *Plan) addValidated(ctx context.Context, when phase, change *Change, send sender) error {
-	if p.skips(change) {
-		return nil
-	}
-
-	risks, err := send(ctx, true)
-	if rejection, ok := errors.AsType[failure.Rejection](err); ok && !rejection.Code.Retriable {
-		p.problems.addf(change.Line, "cannot %s: %w", change, err)
-		return nil
-	}
-
-	change.Risk = cmp.Or(riskText(risks), change.Risk)
-	p.add(when, change, func(ctx context.Context) error {
-		_, err := send(ctx, false)
-		return err
-	})
-	return err
-}
-
 func riskText(risks resources.Risks) string { return strings.Join(risks, "; ") }
 
 // prunes reports whether to delete a resource that the file omits, and records it as unlisted otherwise.
@@ -226,21 +203,30 @@ func (p *Plan) Risky() []*Change {
 	return slices.DeleteFunc(slices.Clone(p.Changes), func(c *Change) bool { return c.Risk == "" })
 }
 
-// Execute makes all changes, including the risky ones, and waits until the cluster reports them. It stops at the first
-// failure; Change.Applied shows how far it got, and a new plan continues from there.
+// Execute makes all changes, including the risky ones, and waits until the cluster reports them. It stops after the first
+// request in which a change fails; Change.Applied shows how far it got, and a new plan continues from there.
 func (p *Plan) Execute(ctx context.Context) error {
 	if len(p.steps) == 0 {
 		return nil
 	}
 
+	failed := func(c *Change, err error) error {
+		return fmt.Errorf("%s: failed to %s: %w", position(cmp.Or(c.File, p.file.name), c.Line), c, err)
+	}
 	for _, s := range p.steps {
 		if err := s.run(ctx); err != nil {
 			// A step can have several changes. The error names the first one that was not applied.
-			failed := s.changes[max(0, slices.IndexFunc(s.changes, func(c *Change) bool { return !c.Applied }))]
-			return fmt.Errorf("%s: failed to %s: %w", position(cmp.Or(failed.File, p.file.name), failed.Line), failed, err)
+			return failed(s.changes[max(0, slices.IndexFunc(s.changes, func(c *Change) bool { return !c.Applied }))], err)
 		}
+
+		var rejections []error
 		for _, c := range s.changes {
-			c.Applied = true
+			if c.Applied = c.err == nil; !c.Applied {
+				rejections = append(rejections, failed(c, c.err))
+			}
+		}
+		if rejections != nil {
+			return errors.Join(rejections...)
 		}
 	}
 

@@ -118,16 +118,17 @@ func (p *Plan) planQuotas(ctx context.Context) error {
 		}
 	}
 
+	var changes []pending[kadm.AlterClientQuotaEntry]
 	for _, q := range want {
-		if err := p.planQuota(ctx, q, have[q.Entity.String()].Limits); err != nil {
-			return err
+		if change, entry := p.planQuota(q, have[q.Entity.String()].Limits); change != nil {
+			changes = append(changes, pending[kadm.AlterClientQuotaEntry]{change, resources.QuotaName(entry.Entity), entry})
 		}
 	}
-	return nil
+	return addValidated(ctx, p, changeQuotas, changes, p.target.admin().AlterQuotas)
 }
 
-// planQuota plans one change with all the limits of an entity that differ.
-func (p *Plan) planQuota(ctx context.Context, want quotaEntry, have map[string]string) error {
+// planQuota returns one change with all the limits of an entity that differ, or nil if none does.
+func (p *Plan) planQuota(want quotaEntry, have map[string]string) (*Change, kadm.AlterClientQuotaEntry) {
 	change := &Change{Action: Update, Resource: "quota", Name: want.Entity.String(), Line: want.line}
 	var entry kadm.AlterClientQuotaEntry
 	for _, key := range sortedKeys(want.Limits) {
@@ -147,7 +148,7 @@ func (p *Plan) planQuota(ctx context.Context, want quotaEntry, have map[string]s
 
 	switch {
 	case len(entry.Ops) == 0:
-		return nil
+		return nil, entry
 	case len(have) == 0:
 		change.Action = Create
 	case len(want.Limits) == 0:
@@ -164,9 +165,8 @@ func (p *Plan) planQuota(ctx context.Context, want quotaEntry, have map[string]s
 		}
 	}
 
-	return p.addValidated(ctx, changeQuotas, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
-		return p.target.admin().AlterQuota(ctx, entry, dryRun)
-	})
+	change.Risk = riskText(resources.QuotaRisks(entry))
+	return change, entry
 }
 
 func (e *exporter) exportQuotas(ctx context.Context) error {

@@ -108,6 +108,13 @@ func (t Target) reassigning(ctx context.Context) (map[string]bool, error) {
 	return all, failure.BrokerError(resp.ErrorCode, resp.ErrorMessage)
 }
 
+// topicChanges holds the changes of the listed topics by kind of request.
+type topicChanges struct {
+	creations  []pending[resources.NewTopic]
+	configs    []pendingConfigs
+	partitions []pending[resources.NewPartitions]
+}
+
 func (p *Plan) planTopics(ctx context.Context) error {
 	have, err := p.target.topics(ctx)
 	if err != nil {
@@ -125,16 +132,17 @@ func (p *Plan) planTopics(ctx context.Context) error {
 		return err
 	}
 
+	var changes topicChanges
 	for _, t := range p.file.Topics {
 		if current, ok := have[t.Name]; ok {
-			err = p.planTopicUpdate(ctx, t, current, configs[t.Name])
+			p.planTopicUpdate(ctx, &changes, t, current, configs[t.Name])
 		} else {
-			err = p.planTopicCreation(ctx, t)
-		}
-		if err != nil {
-			return err
+			changes.creations = append(changes.creations, p.planTopicCreation(ctx, t))
 		}
 		delete(have, t.Name)
+	}
+	if err := p.addTopicChanges(ctx, changes); err != nil {
+		return err
 	}
 
 	var pruned []string
@@ -151,6 +159,9 @@ func (p *Plan) planTopics(ctx context.Context) error {
 	if err != nil && !errors.Is(err, kerr.UnknownTopicOrPartition) {
 		p.notef("It is unknown whether all of the topics can be deleted, or some are protected: %v", err)
 	}
+
+	var deletions []pending[string]
+	ids := map[string][16]byte{} // they spare a topic that is created again after the plan was made
 	for _, name := range pruned {
 		if config.IsTrue(configs[name].Dynamic[config.DeadLetterEnableKey]) { // the brokers create such topics, so a file need not list them
 			p.notef("Topic %s is not pruned, because it holds dead letters. To delete it, use brolga topic delete.", name)
@@ -161,12 +172,40 @@ func (p *Plan) planTopics(ctx context.Context) error {
 				"add the topic to the file, or remove that config first", name)
 		}
 		change := &Change{Action: Delete, Resource: "topic", Name: name, Risk: resources.RiskTopicDeletion}
-		p.add(deleteTopics, change, func(ctx context.Context) error { return p.target.deleteTopic(ctx, have[name]) })
+		deletions = append(deletions, pending[string]{change, name, name})
+		ids[name] = have[name].id
 	}
+	addBatches(p, deleteTopics, deletions, func(ctx context.Context, names []string, _ bool) (resources.Results, error) {
+		return p.target.admin().DeleteTopics(ctx, names, ids)
+	})
 	return nil
 }
 
-func (p *Plan) planTopicCreation(ctx context.Context, want topic) error {
+// addTopicChanges determines the risks of changes, validates them and adds them to the plan.
+func (p *Plan) addTopicChanges(ctx context.Context, changes topicChanges) error {
+	admin := p.target.admin()
+	var configs []resources.ConfigChange
+	for _, next := range changes.configs {
+		configs = append(configs, next.item)
+	}
+	risks, err := admin.ConfigBatchRisks(ctx, configs)
+	if err != nil {
+		return err
+	}
+	for _, next := range changes.configs {
+		next.change.Risk = cmp.Or(riskText(risks[next.name]), next.change.Risk)
+	}
+
+	if err := addValidated(ctx, p, changeTopics, changes.creations, admin.CreateTopics); err != nil {
+		return err
+	}
+	if err := addValidated(ctx, p, changeTopics, changes.configs, admin.AlterConfigBatch); err != nil {
+		return err
+	}
+	return addValidated(ctx, p, changeTopics, changes.partitions, admin.AddPartitions)
+}
+
+func (p *Plan) planTopicCreation(ctx context.Context, want topic) pending[resources.NewTopic] {
 	if config.IsTrue(want.Configs[config.DeadLetterEnableKey]) {
 		configs := p.target.admin().DeadLetterTopicConfigs(ctx)
 		maps.Copy(configs, want.Configs)
@@ -187,10 +226,7 @@ func (p *Plan) planTopicCreation(ctx context.Context, want topic) error {
 	create := resources.NewTopic{
 		Name: want.Name, Partitions: int32(want.Partitions), ReplicationFactor: int16(want.ReplicationFactor), Configs: want.Configs,
 	}
-	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
-		_, err := p.target.admin().CreateTopic(ctx, create, dryRun)
-		return nil, err
-	})
+	return pending[resources.NewTopic]{change, want.Name, create}
 }
 
 // update returns a change of this topic with the given details.
@@ -198,33 +234,29 @@ func (t topic) update(details ...string) *Change {
 	return &Change{Action: Update, Resource: "topic", Name: t.Name, Details: details, Line: t.line}
 }
 
-func (p *Plan) planTopicUpdate(ctx context.Context, want, have topic, configs resources.Configs) error {
+func (p *Plan) planTopicUpdate(ctx context.Context, changes *topicChanges, want, have topic, configs resources.Configs) {
 	p.checkReplicationFactor(ctx, want, have)
 	if diff := p.compareConfigs(kmsg.ConfigResourceTypeTopic, want.Name, want.Configs, configs); len(diff.details) > 0 {
 		change := want.update(diff.describe()...)
 		change.Risk = diff.pruningRisk()
-		send := func(ctx context.Context, dryRun bool) (resources.Risks, error) {
-			return p.target.admin().AlterConfigs(ctx, diff.ConfigChange, dryRun)
-		}
-		if err := p.addValidated(ctx, changeTopics, change, send); err != nil {
-			return err
+		if !p.skips(change) {
+			changes.configs = append(changes.configs, pendingConfigs{change, want.Name, diff.ConfigChange})
 		}
 	}
 
 	change := want.update(fmt.Sprintf("partitions: %d -> %d", have.Partitions, want.Partitions))
 	if want.Partitions == 0 || want.Partitions == have.Partitions || p.skips(change) {
-		return nil
+		return
 	}
 	if want.Partitions < have.Partitions {
 		p.problems.addf(want.line, "topic %s has %d partitions, and partitions cannot be removed; set partitions to %[2]d or more",
 			want.Name, have.Partitions)
-		return nil
+		return
 	}
 
 	change.Details[0] += " (new records of a key may go to another partition)"
-	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
-		return nil, p.target.admin().AddPartitions(ctx, want.Name, int32(want.Partitions), dryRun)
-	})
+	added := resources.NewPartitions{Topic: want.Name, Count: int32(want.Partitions)}
+	changes.partitions = append(changes.partitions, pending[resources.NewPartitions]{change, want.Name, added})
 }
 
 // checkReplicationFactor reports a replication factor that differs from the file's as a problem, because a plan does not move replicas.
@@ -246,12 +278,6 @@ func (p *Plan) checkReplicationFactor(ctx context.Context, want, have topic) {
 
 	p.problems.addf(want.line, "the replication factor of topic %s is %s, not %d; "+
 		"correct the file, or move the replicas with kafka-reassign-partitions", want.Name, current, want.ReplicationFactor)
-}
-
-// deleteTopic deletes by ID where possible, which spares a topic that was created again after the plan was made.
-func (t Target) deleteTopic(ctx context.Context, existing topic) error {
-	results, err := t.admin().DeleteTopics(ctx, []string{existing.Name}, map[string][16]byte{existing.Name: existing.id})
-	return cmp.Or(err, results[existing.Name])
 }
 
 func (e *exporter) exportTopics(ctx context.Context) error {

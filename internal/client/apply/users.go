@@ -88,6 +88,7 @@ func (p *Plan) planUsers(ctx context.Context) error {
 	}
 
 	listed := map[string][]string{} // the mechanisms that each user of the file is to have
+	upserts := map[string][]pending[kadm.UpsertSCRAM]{}
 	var unknown []string
 	for _, entry := range p.file.Users {
 		existing := sortedKeys(have[entry.Name])
@@ -113,7 +114,7 @@ func (p *Plan) planUsers(ctx context.Context) error {
 		} else if setsPassword && advice != "" {
 			p.notef("%s", advice)
 		}
-		p.planCredentials(entry, have[entry.Name], outdated)
+		p.planCredentials(upserts, entry, have[entry.Name], outdated)
 	}
 
 	if len(unknown) > 0 {
@@ -121,14 +122,25 @@ func (p *Plan) planUsers(ctx context.Context) error {
 			errNoSCRAM, strings.Join(unknown, ", "))
 	}
 
-	for _, name := range sortedKeys(have) {
-		for _, mechanism := range sortedKeys(have[name]) {
-			if !slices.Contains(listed[name], mechanism) && !isBuiltIn(name) && p.prunes(Users, name+" ("+mechanism+")") {
-				if err := p.planCredentialDeletion(ctx, name, mechanism); err != nil {
+	// Each mechanism has its own requests, because Kafka rejects two changes to a user in one.
+	admin := p.target.admin()
+	for _, mechanism := range mechanismNames[1:] {
+		var deletions []pending[kadm.DeleteSCRAM]
+		for _, name := range sortedKeys(have) {
+			_, exists := have[name][mechanism]
+			if exists && !slices.Contains(listed[name], mechanism) && !isBuiltIn(name) && p.prunes(Users, name+" ("+mechanism+")") {
+				if deletions, err = p.planCredentialDeletion(ctx, deletions, name, scramMechanism(mechanism)); err != nil {
 					return err
 				}
 			}
 		}
+
+		addBatches(p, setCredentials, upserts[mechanism], func(ctx context.Context, items []kadm.UpsertSCRAM, _ bool) (resources.Results, error) {
+			return admin.AlterUsers(ctx, nil, items)
+		})
+		addBatches(p, deleteCredentials, deletions, func(ctx context.Context, items []kadm.DeleteSCRAM, _ bool) (resources.Results, error) {
+			return admin.AlterUsers(ctx, items, nil)
+		})
 	}
 	return nil
 }
@@ -136,25 +148,26 @@ func (p *Plan) planUsers(ctx context.Context) error {
 // isBuiltIn reports whether a user is the one with which the nodes of `brolga secure` and the Helm chart authenticate.
 func isBuiltIn(name string) bool { return name == provision.NodeUser }
 
-// planCredentialDeletion plans the deletion of a credential, unless this client or the nodes may depend on the user.
-func (p *Plan) planCredentialDeletion(ctx context.Context, name, mechanism string) error {
-	admin := p.target.admin()
-	switch risks, err := admin.UserDeletionRisks(ctx, name, scramMechanism(mechanism)); {
+// planCredentialDeletion appends the deletion of a credential, unless this client or the nodes may depend on the user.
+func (p *Plan) planCredentialDeletion(
+	ctx context.Context, deletions []pending[kadm.DeleteSCRAM], name string, mechanism kadm.ScramMechanism,
+) ([]pending[kadm.DeleteSCRAM], error) {
+	switch risks, err := p.target.admin().UserDeletionRisks(ctx, name, mechanism); {
 	case slices.Contains(risks, resources.RiskOwnUser):
 		p.notef("User %s is not pruned, because this command authenticates as that user.", name)
 	case err != nil:
-		return err
+		return nil, err
 	case slices.Contains(risks, resources.RiskNodeUser):
 		p.notef("User %s is not pruned, because it has the ClusterAction permission and the nodes may depend on it.", name)
 	default:
 		change := &Change{Action: Delete, Resource: "user", Name: name, Risk: riskText(risks)}
-		p.add(deleteCredentials, change, func(ctx context.Context) error { return admin.DeleteCredential(ctx, name, scramMechanism(mechanism)) })
+		deletions = append(deletions, pending[kadm.DeleteSCRAM]{change, name, kadm.DeleteSCRAM{User: name, Mechanism: mechanism}})
 	}
-	return nil
+	return deletions, nil
 }
 
-// planCredentials plans the credentials that a user lacks and, if the password is outdated, the replacement of the existing ones.
-func (p *Plan) planCredentials(entry user, have map[string]int32, outdated bool) {
+// planCredentials adds the credentials that a user lacks to upserts, by mechanism. If the password is outdated, it adds the others too.
+func (p *Plan) planCredentials(upserts map[string][]pending[kadm.UpsertSCRAM], entry user, have map[string]int32, outdated bool) {
 	for _, mechanism := range mechanismNames[1:] {
 		iterations, exists := have[mechanism]
 		change := &Change{Action: Create, Resource: "user", Name: entry.Name, Details: []string{"password for " + mechanism}, Line: entry.line}
@@ -171,7 +184,7 @@ func (p *Plan) planCredentials(entry user, have map[string]int32, outdated bool)
 		}
 
 		upsert := kadm.UpsertSCRAM{User: entry.Name, Mechanism: scramMechanism(mechanism), Iterations: iterations, Password: entry.password}
-		p.add(setCredentials, change, func(ctx context.Context) error { return p.target.admin().SetCredential(ctx, upsert) })
+		upserts[mechanism] = append(upserts[mechanism], pending[kadm.UpsertSCRAM]{change, entry.Name, upsert})
 	}
 }
 

@@ -1,6 +1,7 @@
 package manage
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"fmt"
@@ -148,7 +149,9 @@ func (op *Operation) AddPartitions(name string, req AddPartitions) (jsontype.Don
 			topic.Name, wording.Count(len(topic.Partitions), "partition")))
 	}
 
-	if err := manager.Resources().AddPartitions(op, topic.Name, int32(min(req.Total, math.MaxInt32)), op.DryRun); err != nil {
+	added := []resources.NewPartitions{{Topic: topic.Name, Count: int32(min(req.Total, math.MaxInt32))}}
+	results, err := manager.Resources().AddPartitions(op, added, op.DryRun)
+	if err := cmp.Or(err, results.Of(topic.Name)); err != nil {
 		return jsontype.Done{}, err
 	}
 
@@ -407,8 +410,8 @@ func (op *Operation) RemoveTopics(names []string, problems map[string]error) err
 
 	var deleted []string
 	for _, name := range names {
-		if results[name] != nil {
-			problems[name] = results[name]
+		if err := results.Of(name); err != nil {
+			problems[name] = err
 			continue
 		}
 		deleted = append(deleted, name)

@@ -52,4 +52,15 @@ func (a Admin) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, er
 	return resp, err
 }
 
+// Results has the outcome of each change in a request, by the name of its resource. Kafka does not keep the order of the request.
+type Results map[string]error
+
+// Of returns nil if the change of a resource has succeeded.
+func (r Results) Of(name string) error {
+	if err, found := r[name]; found {
+		return err
+	}
+	return errOmitted
+}
+
 var errOmitted = errors.New("the response omits a result, so the outcome is unknown")

@@ -39,14 +39,15 @@ func TestResponseWithoutResultIsAnError(t *testing.T) {
 	})
 	ctx := t.Context()
 	deleted, err := c.DeleteTopics(ctx, []string{"t"}, nil)
+	added, addErr := c.AddPartitions(ctx, []NewPartitions{{Topic: "t", Count: 2}}, false)
 	for name, err := range map[string]error{
 		"CreateACLs":       errorOf(c.CreateACLs(ctx, make([]auth.ACL, 1))),
 		"DeleteACLs":       errorOf(c.DeleteACLs(ctx, make([]auth.ACL, 1))),
 		"Configs":          errorOf(c.Configs(ctx, kmsg.ConfigResourceTypeTopic, "t")),
 		"AlterConfigs":     errorOf(c.AlterConfigs(ctx, ConfigChange{Kind: kmsg.ConfigResourceTypeTopic, Name: "t"}, false)),
 		"CreateTopic":      errorOf(c.CreateTopic(ctx, NewTopic{Name: "new"}, false)),
-		"AddPartitions":    c.AddPartitions(ctx, "t", 2, false),
-		"DeleteTopics":     errors.Join(err, deleted["t"]),
+		"AddPartitions":    errors.Join(addErr, added.Of("t")),
+		"DeleteTopics":     errors.Join(err, deleted.Of("t")),
 		"AlterQuota":       errorOf(c.AlterQuota(ctx, kadm.AlterClientQuotaEntry{}, false)),
 		"DeleteCredential": c.DeleteCredential(ctx, "u", kadm.ScramSha256),
 	} {

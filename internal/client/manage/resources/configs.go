@@ -100,28 +100,37 @@ type ConfigChange struct {
 
 // AlterConfigs makes a change. A dry run returns its ConfigRisks.
 func (a Admin) AlterConfigs(ctx context.Context, change ConfigChange, dryRun bool) (Risks, error) {
-	resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: change.Kind, ResourceName: change.Name}
-	for _, key := range slices.Sorted(maps.Keys(change.Set)) {
-		resource.Configs = append(resource.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Value: new(change.Set[key])})
+	results, err := a.AlterConfigBatch(ctx, []ConfigChange{change}, dryRun)
+	if err := cmp.Or(err, results.Of(change.Name)); err != nil || !dryRun {
+		return nil, err
 	}
-	for _, key := range change.Unset {
-		resource.Configs = append(resource.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{
-			Name: key, Op: kmsg.IncrementalAlterConfigOpDelete,
-		})
+	return a.ConfigRisks(ctx, change)
+}
+
+// AlterConfigBatch changes resources of one kind in one request.
+func (a Admin) AlterConfigBatch(ctx context.Context, changes []ConfigChange, dryRun bool) (Results, error) {
+	req := &kmsg.IncrementalAlterConfigsRequest{ValidateOnly: dryRun}
+	for _, change := range changes {
+		resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: change.Kind, ResourceName: change.Name}
+		for _, key := range slices.Sorted(maps.Keys(change.Set)) {
+			resource.Configs = append(resource.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Value: new(change.Set[key])})
+		}
+		for _, key := range change.Unset {
+			resource.Configs = append(resource.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{
+				Name: key, Op: kmsg.IncrementalAlterConfigOpDelete,
+			})
+		}
+		req.Resources = append(req.Resources, resource)
 	}
 
-	req := &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{resource}, ValidateOnly: dryRun}
 	resp, err := req.RequestWith(ctx, a)
-	if err != nil || len(resp.Resources) != 1 {
-		return nil, cmp.Or(err, errOmitted)
-	}
-
-	if err := failure.BrokerError(resp.Resources[0].ErrorCode, resp.Resources[0].ErrorMessage); err != nil {
+	if err != nil {
 		return nil, err
 	}
 
-	if !dryRun {
-		return nil, nil
+	results := Results{}
+	for _, r := range resp.Resources {
+		results[r.ResourceName] = failure.BrokerError(r.ErrorCode, r.ErrorMessage)
 	}
-	return a.ConfigRisks(ctx, change)
+	return results, nil
 }

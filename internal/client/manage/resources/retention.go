@@ -1,6 +1,7 @@
 package resources
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,38 +55,54 @@ func discards(before, after map[string]string) []string {
 
 // ConfigRisks returns the reasons why a change would make the brokers remove records that they now keep. If the user may not
 // describe the configs, the only risk is that the others are unknown.
-func (a Admin) ConfigRisks(ctx context.Context, change ConfigChange) (risks Risks, _ error) {
-	keys := slices.Concat(slices.Collect(maps.Keys(change.Set)), change.Unset)
-	if !slices.ContainsFunc(keys, affectsRetention) {
+func (a Admin) ConfigRisks(ctx context.Context, change ConfigChange) (Risks, error) {
+	risks, err := a.ConfigBatchRisks(ctx, []ConfigChange{change})
+	if errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		return Risks{"it is unknown whether this change discards records, because you lack the DescribeConfigs permission"}, nil
+	}
+	return risks[change.Name], err
+}
+
+// ConfigBatchRisks returns the ConfigRisks of changes to several topics, or to one broker, by name. It requires DescribeConfigs.
+func (a Admin) ConfigBatchRisks(ctx context.Context, changes []ConfigChange) (map[string]Risks, error) {
+	var names []string
+	for _, change := range changes {
+		keys := slices.Concat(slices.Collect(maps.Keys(change.Set)), change.Unset)
+		if slices.ContainsFunc(keys, affectsRetention) {
+			names = append(names, change.Name)
+		}
+	}
+	if names == nil {
 		return nil, nil
 	}
 
 	read, compare := a.replicaConfigs, discards
-	if change.Kind == kmsg.ConfigResourceTypeBroker {
+	if changes[0].Kind == kmsg.ConfigResourceTypeBroker {
 		read, compare = a.brokerConfigs, defaultsDiscard
 	}
-	views, err := read(ctx, change.Name)
-	if errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.ClusterAuthorizationFailed) {
-		return Risks{"it is unknown whether this change discards records, because you lack the DescribeConfigs permission"}, nil
-	}
+	views, err := read(ctx, names)
 
-	// After any other error there are no views, and the error is returned below.
-	for _, before := range views {
-		after := maps.Clone(before.Effective)
-		maps.Copy(after, change.Set)
-		risks = append(risks, compare(before.Effective, after)...)
-		for _, key := range change.Unset {
-			if _, isSet := before.Dynamic[key]; isSet && affectsRetention(key) {
-				risks = append(risks, "the default of "+key+" applies, which may discard records")
+	all := map[string]Risks{}
+	for _, change := range changes {
+		var risks Risks
+		for _, before := range views[change.Name] {
+			after := maps.Clone(before.Effective)
+			maps.Copy(after, change.Set)
+			risks = append(risks, compare(before.Effective, after)...)
+			for _, key := range change.Unset {
+				if _, isSet := before.Dynamic[key]; isSet && affectsRetention(key) {
+					risks = append(risks, "the default of "+key+" applies, which may discard records")
+				}
 			}
 		}
+		slices.Sort(risks)
+		all[change.Name] = slices.Compact(risks)
 	}
-	slices.Sort(risks)
-	return slices.Compact(risks), err
+	return all, err
 }
 
-// brokerConfigs returns the configs of a broker, or those of all live brokers if name is "".
-func (a Admin) brokerConfigs(ctx context.Context, name string) ([]Configs, error) {
+// brokerConfigs returns the configs of the one broker in names, or those of all live brokers if its name is "".
+func (a Admin) brokerConfigs(ctx context.Context, names []string) (map[string][]Configs, error) {
 	resp, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}).RequestWith(ctx, a)
 	if err != nil {
 		return nil, err
@@ -95,11 +112,11 @@ func (a Admin) brokerConfigs(ctx context.Context, name string) ([]Configs, error
 	for _, b := range resp.Brokers {
 		ids = append(ids, strconv.Itoa(int(b.NodeID)))
 	}
-	if name != "" {
-		ids = []string{name}
+	if names[0] != "" {
+		ids = names
 	}
 	all, err := a.Configs(ctx, kmsg.ConfigResourceTypeBroker, ids...)
-	return slices.Collect(maps.Values(all)), err
+	return map[string][]Configs{names[0]: slices.Collect(maps.Values(all))}, err
 }
 
 // anyBrokerConfigs returns the effective configs of one live broker, or nil if they cannot be read.
@@ -124,42 +141,46 @@ func (a Admin) defaultRetention(ctx context.Context) string {
 	return inheritedConfigs(a.anyBrokerConfigs(ctx))["retention.ms"]
 }
 
-// replicaConfigs returns a topic's configs as each live broker with a replica sees them, because each applies its own defaults.
+// replicaConfigs returns the configs of topics as each live broker with a replica sees them, because each applies its own defaults.
 // If all of those are down, it returns the view of any broker.
-func (a Admin) replicaConfigs(ctx context.Context, topic string) (views []Configs, _ error) {
+func (a Admin) replicaConfigs(ctx context.Context, topics []string) (map[string][]Configs, error) {
 	req := kmsg.NewPtrMetadataRequest()
-	req.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
+	for _, topic := range topics {
+		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &topic})
+	}
 	resp, err := req.RequestWith(ctx, a)
 	if err != nil {
 		return nil, err
 	}
 
-	var replicas []int32
+	hosted := map[string][]int32{} // the brokers that have replicas of each topic
 	for _, t := range resp.Topics {
+		topic := *cmp.Or(t.Topic, new(""))
 		for _, p := range t.Partitions {
-			replicas = append(replicas, p.Replicas...)
+			hosted[topic] = append(hosted[topic], p.Replicas...)
 		}
-	}
-	var brokers []kmsg.Requestor
-	for _, b := range resp.Brokers {
-		if slices.Contains(replicas, b.NodeID) {
-			brokers = append(brokers, a.Kafka.Broker(int(b.NodeID)))
-		}
-	}
-	if len(brokers) == 0 {
-		brokers = append(brokers, a)
 	}
 
 	ctx, cancel := a.Limit(ctx)
 	defer cancel()
-	for _, broker := range brokers {
-		found, err := describeConfigs(ctx, broker, kmsg.ConfigResourceTypeTopic, topic)
+	views := map[string][]Configs{}
+	ask := func(broker kmsg.Requestor, skip func(topic string) bool) error {
+		found, err := describeConfigs(ctx, broker, kmsg.ConfigResourceTypeTopic, slices.DeleteFunc(slices.Clone(topics), skip)...)
 		if err != nil {
-			return nil, fmt.Errorf("failed to ask a broker with a replica of %s whether the change discards records: %w", topic, err)
+			return fmt.Errorf("failed to ask a broker with a replica whether the change discards records: %w", err)
 		}
-		views = append(views, found[topic])
+		for topic, configs := range found {
+			views[topic] = append(views[topic], configs)
+		}
+		return nil
 	}
-	return views, nil
+
+	for _, b := range resp.Brokers {
+		if err := ask(a.Kafka.Broker(int(b.NodeID)), func(topic string) bool { return !slices.Contains(hosted[topic], b.NodeID) }); err != nil {
+			return nil, err
+		}
+	}
+	return views, ask(a, func(topic string) bool { return views[topic] != nil })
 }
 
 // lowers reports whether a limit may become lower. Kafka accepts numbers that brolga does not, such as those with full-width digits,

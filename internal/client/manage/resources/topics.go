@@ -24,38 +24,65 @@ type NewTopic struct {
 
 // CreateTopic creates a topic. The result has its effective settings if the user may describe them.
 func (a Admin) CreateTopic(ctx context.Context, t NewTopic, dryRun bool) (created kmsg.CreateTopicsResponseTopic, _ error) {
-	topic := kmsg.CreateTopicsRequestTopic{
-		Topic: t.Name, NumPartitions: cmp.Or(t.Partitions, -1), ReplicationFactor: cmp.Or(t.ReplicationFactor, -1),
-	}
-	for _, key := range slices.Sorted(maps.Keys(t.Configs)) {
-		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: new(t.Configs[key])})
-	}
-
-	req := &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{topic}, TimeoutMillis: a.timeoutMillis(), ValidateOnly: dryRun}
-	resp, err := req.RequestWith(ctx, a)
+	resp, err := a.createTopics(ctx, []NewTopic{t}, dryRun)
 	if err != nil || len(resp.Topics) != 1 {
 		return created, cmp.Or(err, errOmitted)
 	}
 	return resp.Topics[0], failure.BrokerError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
 }
 
-// AddPartitions increases the partition count of a topic to total.
-func (a Admin) AddPartitions(ctx context.Context, topic string, total int32, dryRun bool) error {
-	req := &kmsg.CreatePartitionsRequest{TimeoutMillis: a.timeoutMillis(), ValidateOnly: dryRun}
-	req.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: total}}
-	resp, err := req.RequestWith(ctx, a)
-	if err != nil || len(resp.Topics) != 1 {
-		return cmp.Or(err, errOmitted)
+// CreateTopics creates topics in one request.
+func (a Admin) CreateTopics(ctx context.Context, topics []NewTopic, dryRun bool) (Results, error) {
+	resp, err := a.createTopics(ctx, topics, dryRun)
+	if err != nil {
+		return nil, err
 	}
-	return failure.BrokerError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
+
+	results := Results{}
+	for _, r := range resp.Topics {
+		results[r.Topic] = failure.BrokerError(r.ErrorCode, r.ErrorMessage)
+	}
+	return results, nil
 }
 
-// DeleteTopics deletes topics in one request, and returns the result of each by name. A topic with an entry in ids is deleted by
-// that ID if the brokers support it, which spares a later topic of the same name.
-func (a Admin) DeleteTopics(ctx context.Context, names []string, ids map[string][16]byte) (map[string]error, error) {
+func (a Admin) createTopics(ctx context.Context, topics []NewTopic, dryRun bool) (*kmsg.CreateTopicsResponse, error) {
+	req := &kmsg.CreateTopicsRequest{TimeoutMillis: a.timeoutMillis(), ValidateOnly: dryRun}
+	for _, t := range topics {
+		topic := kmsg.CreateTopicsRequestTopic{
+			Topic: t.Name, NumPartitions: cmp.Or(t.Partitions, -1), ReplicationFactor: cmp.Or(t.ReplicationFactor, -1),
+		}
+		for _, key := range slices.Sorted(maps.Keys(t.Configs)) {
+			topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: new(t.Configs[key])})
+		}
+		req.Topics = append(req.Topics, topic)
+	}
+	return req.RequestWith(ctx, a)
+}
+
+// NewPartitions names a topic and the partition count that it is to have.
+type NewPartitions = kmsg.CreatePartitionsRequestTopic
+
+// AddPartitions increases the partition counts of topics in one request.
+func (a Admin) AddPartitions(ctx context.Context, topics []NewPartitions, dryRun bool) (Results, error) {
+	req := &kmsg.CreatePartitionsRequest{Topics: topics, TimeoutMillis: a.timeoutMillis(), ValidateOnly: dryRun}
+	resp, err := req.RequestWith(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+
+	results := Results{}
+	for _, r := range resp.Topics {
+		results[r.Topic] = failure.BrokerError(r.ErrorCode, r.ErrorMessage)
+	}
+	return results, nil
+}
+
+// DeleteTopics deletes topics in one request. A topic with an entry in ids is deleted by that ID if the brokers support it,
+// which spares a later topic of the same name.
+func (a Admin) DeleteTopics(ctx context.Context, names []string, ids map[string][16]byte) (Results, error) {
 	// Versions before 6 send TopicNames, and later ones Topics.
 	req := &kmsg.DeleteTopicsRequest{TopicNames: names, TimeoutMillis: a.timeoutMillis()}
-	results := map[string]error{}
+	results := Results{}
 	nameOf := map[[16]byte]string{}
 	for _, name := range names {
 		topic := kmsg.DeleteTopicsRequestTopic{TopicID: ids[name]}
@@ -63,7 +90,6 @@ func (a Admin) DeleteTopics(ctx context.Context, names []string, ids map[string]
 			topic.Topic = &name
 		}
 		req.Topics = append(req.Topics, topic)
-		results[name] = errOmitted
 		nameOf[topic.TopicID] = name
 	}
 

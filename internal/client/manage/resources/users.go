@@ -60,24 +60,27 @@ func (a Admin) ConfiguredUsers(ctx context.Context) (adminapi.ConfiguredUsers, e
 
 // SetCredential creates or replaces one credential. An iteration count of 0 selects 4096, as in kafka-configs.
 func (a Admin) SetCredential(ctx context.Context, credential kadm.UpsertSCRAM) error {
-	return a.alterUser(ctx, credential.User, nil, []kadm.UpsertSCRAM{credential})
+	results, err := a.AlterUsers(ctx, nil, []kadm.UpsertSCRAM{credential})
+	return cmp.Or(err, results.Of(credential.User))
 }
 
-// DeleteCredential deletes one credential. Kafka rejects two changes to a user in one request.
+// DeleteCredential deletes one credential.
 func (a Admin) DeleteCredential(ctx context.Context, user string, mechanism kadm.ScramMechanism) error {
-	return a.alterUser(ctx, user, []kadm.DeleteSCRAM{{User: user, Mechanism: mechanism}}, nil)
+	results, err := a.AlterUsers(ctx, []kadm.DeleteSCRAM{{User: user, Mechanism: mechanism}}, nil)
+	return cmp.Or(err, results.Of(user))
 }
 
-// alterUser sends changes of one user's credentials, and returns the result for that user.
-func (a Admin) alterUser(ctx context.Context, user string, deletions []kadm.DeleteSCRAM, upserts []kadm.UpsertSCRAM) error {
+// AlterUsers changes credentials in one request. Kafka rejects two changes to a user in one request.
+func (a Admin) AlterUsers(ctx context.Context, deletions []kadm.DeleteSCRAM, upserts []kadm.UpsertSCRAM) (Results, error) {
 	ctx, cancel := a.Limit(ctx)
 	defer cancel()
-	results, err := kadm.NewClient(a.Kafka).AlterUserSCRAMs(ctx, deletions, upserts)
-	result, found := results[user]
-	if !found {
-		return cmp.Or(err, errOmitted)
+	altered, err := kadm.NewClient(a.Kafka).AlterUserSCRAMs(ctx, deletions, upserts)
+
+	results := Results{}
+	for user, r := range altered {
+		results[user] = failure.WithMessage(r.Err, r.ErrMessage)
 	}
-	return failure.WithMessage(result.Err, result.ErrMessage)
+	return results, err
 }
 
 // UserDeletionRisks returns the risks of deleting the credentials of a user for some mechanisms.
