@@ -13,6 +13,8 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	jsonv2 "github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/client/records/codec"
@@ -87,38 +89,33 @@ type JSONHeader struct {
 // JSONHeaders are printed as a list of objects. They can also be read from a map, or from kcat's list of alternating names and values.
 type JSONHeaders []JSONHeader
 
-// UnmarshalJSON keeps the order of the headers, and those with the same name.
-func (h *JSONHeaders) UnmarshalJSON(data []byte) error {
-	invalid := errors.New("invalid headers: each needs a name, and a value that is a string or null")
-	decoder := json.NewDecoder(bytes.NewReader(data))
-	decoder.DisallowUnknownFields()
+var errHeaders = errors.New("invalid headers: each needs a name, and a value that is a string or null")
 
-	// What is neither a map nor kcat's list must be a list of objects.
-	if data[0] != '{' && json.Unmarshal(data, new([]*string)) != nil {
-		if decoder.Decode((*[]JSONHeader)(h)) != nil {
-			return invalid
-		}
-		return nil
+// UnmarshalJSONFrom keeps the order of the headers, and those with the same name.
+func (h *JSONHeaders) UnmarshalJSONFrom(decoder *jsontext.Decoder) error {
+	switch start, err := decoder.ReadToken(); {
+	case err != nil || start.Kind() == 'n':
+		return err
+	case start.Kind() != '[' && start.Kind() != '{':
+		return errHeaders
 	}
 
-	// In both other forms, the tokens after the opening bracket are alternating names and values.
-	_, _ = decoder.Token() // the caller has checked the syntax
-	for decoder.More() {
-		first, _ := decoder.Token()
-		second, _ := decoder.Token()
-		name, hasName := first.(string)
-		value, hasValue := second.(string)
-		if !hasName || (!hasValue && second != nil) {
-			return invalid
+	for decoder.PeekKind() != ']' && decoder.PeekKind() != '}' {
+		var header JSONHeader
+		parts := []any{&header}
+		if decoder.PeekKind() != '{' { // both a map and kcat's list have alternating names and values
+			parts = []any{&header.Name, &header.Value}
 		}
-
-		header := JSONHeader{Name: &name}
-		if hasValue {
-			header.Value = &value
+		for _, part := range parts {
+			if jsonv2.UnmarshalDecode(decoder, part) != nil {
+				return errHeaders
+			}
 		}
 		*h = append(*h, header)
 	}
-	return nil
+
+	_, err := decoder.ReadToken()
+	return err
 }
 
 const jsonBase64 = "base64"

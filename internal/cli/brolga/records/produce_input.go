@@ -9,10 +9,12 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/client/records"
 )
@@ -21,6 +23,9 @@ const (
 	// readAheadBytes and readAheadRecords limit the records that have been read, but not written.
 	readAheadBytes   = 4 << 20
 	readAheadRecords = 20_000
+	// writeInterval is the least time between the starts of two writes. Without it, a broker that answers faster than lines are parsed
+	// would get a request for every few records.
+	writeInterval = 10 * time.Millisecond
 )
 
 // inputRecord is a record with the number of its line, and its share of readAheadBytes.
@@ -30,8 +35,7 @@ type inputRecord struct {
 	bytes int64
 }
 
-// copyInput writes whatever has been read whenever the previous write has finished. A typed line is therefore sent at once, and
-// a file in large batches.
+// copyInput writes the records of standard input, while another goroutine reads ahead.
 func (p *producer) copyInput(result *records.Produced) error {
 	if p.Env.Console {
 		p.Env.Errln("Type one record per line. Press Ctrl-D to finish.")
@@ -67,12 +71,28 @@ func (p *producer) copyInput(result *records.Produced) error {
 		})
 	}()
 
+	err := drain(ctx, queue, func(batch []*kgo.Record, lines []int, size int64) error {
+		if failed, err := p.writer.Write(p.Env.UntilGraceExpires(), batch, result); err != nil {
+			return fmt.Errorf("line %d is the first that was not acknowledged: %w", lines[failed], p.suggestArray(err, batch[failed].Value))
+		}
+		memory.Release(size)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return cmp.Or(readErr, ctx.Err()) // Ctrl-C also ends the command that feeds the pipe
+}
+
+// drain passes on whatever is in a queue whenever the previous write has finished and writeInterval has passed. A typed line is therefore
+// sent at once, and a file in large batches. It returns nil only if the queue is closed.
+func drain(ctx context.Context, queue <-chan inputRecord, write func(batch []*kgo.Record, lines []int, size int64) error) error {
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
 		case first, more := <-queue:
 			if !more {
-				return cmp.Or(readErr, ctx.Err()) // Ctrl-C also ends the command that feeds the pipe
+				return nil
 			}
 
 			batch := []*kgo.Record{first.Record}
@@ -85,10 +105,11 @@ func (p *producer) copyInput(result *records.Produced) error {
 				size += next.bytes
 			}
 
-			if failed, err := p.writer.Write(p.Env.UntilGraceExpires(), batch, result); err != nil {
-				return fmt.Errorf("line %d is the first that was not acknowledged: %w", lines[failed], p.suggestArray(err, batch[failed].Value))
+			start := time.Now()
+			if err := write(batch, lines, size); err != nil {
+				return err
 			}
-			memory.Release(size)
+			sched.SleepUnless(ctx.Done(), writeInterval-time.Since(start))
 		}
 	}
 	return ctx.Err()

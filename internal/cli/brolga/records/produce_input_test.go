@@ -4,9 +4,13 @@ import (
 	"fmt"
 	"io"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/brolga-io/brolga/embedded"
@@ -216,5 +220,48 @@ func TestInputIsNotKeptInMemory(t *testing.T) {
 		if growth := heapAtEnd(input, 30) - heapAtEnd(input, 3); growth > 8<<20 {
 			t.Errorf("%s: ten times the input keeps %d MiB more", input, growth>>20)
 		}
+	}
+}
+
+func TestOnlyLinesInQuickSuccessionWaitForEachOther(t *testing.T) {
+	t.Parallel()
+	const lines = 1000
+	for gap, want := range map[time.Duration]struct {
+		writes int
+		delay  time.Duration
+	}{
+		10 * time.Microsecond: {3, writeInterval},
+		time.Second:           {lines, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			queue := make(chan inputRecord, lines)
+			go func() {
+				defer close(queue)
+				for line := range lines {
+					queue <- inputRecord{Record: &kgo.Record{Timestamp: time.Now()}, line: line}
+					time.Sleep(gap)
+				}
+			}()
+
+			writes := 0
+			var written []int
+			err := drain(t.Context(), queue, func(batch []*kgo.Record, numbers []int, _ int64) error {
+				writes++
+				written = append(written, numbers...)
+				if delay := time.Since(batch[0].Timestamp); delay > want.delay {
+					t.Errorf("gap %v: line %d waited for %v", gap, numbers[0], delay)
+				}
+				return nil
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if len(written) != lines || !slices.IsSorted(written) {
+				t.Errorf("gap %v: got the lines %v", gap, written)
+			}
+			if writes > want.writes {
+				t.Errorf("gap %v: got %d writes, want at most %d", gap, writes, want.writes)
+			}
+		})
 	}
 }

@@ -32,7 +32,7 @@ func (p *producer) readInput(each textFunc) error {
 			in = io.MultiReader(&start, in)
 		}
 		if !p.keepsBytes() {
-			in = textfile.NewReader(in)
+			in = textfile.NewReader(bufio.NewReaderSize(in, 64<<10)) // alone, it makes a system call for every 4 KiB
 		}
 	}
 

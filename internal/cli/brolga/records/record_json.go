@@ -3,7 +3,6 @@ package records
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -12,7 +11,9 @@ import (
 	"strings"
 	"time"
 
+	jsonv2 "github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+	json "github.com/go-json-experiment/json/v1"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/cli/native"
@@ -81,19 +82,18 @@ func explainJSON(err error) string {
 	return fmt.Sprintf("the field %q cannot be a JSON %s", mismatch.Field, mismatch.Value)
 }
 
+// recordOptions give the rules and the errors of encoding/json to a faster decoder.
+var recordOptions = jsonv2.JoinOptions(json.DefaultOptionsV1(), jsonv2.RejectUnknownMembers(true))
+
 // fromJSON parses a line.
 func fromJSON(line []byte) (*parsedRecord, error) {
 	var parsed records.JSONRecord[json.RawMessage]
-	decoder := json.NewDecoder(bytes.NewReader(line))
-	decoder.DisallowUnknownFields()
-	switch err := decoder.Decode(&parsed); {
+	switch err := jsonv2.Unmarshal(line, &parsed, recordOptions); {
 	case err != nil:
 		if _, err := detectInput(line, false); errors.Is(err, errArray) || errors.Is(err, errOldExport) {
 			return nil, err
 		}
 		return nil, fmt.Errorf(`%s; expected a record such as {"key": "k", "value": "v", "headers": {"name": "v"}}`, explainJSON(err))
-	case len(bytes.TrimSpace(line[decoder.InputOffset():])) > 0:
-		return nil, errors.New("there is more text after the record")
 	case !records.IsUnicode(line):
 		return nil, errors.New("invalid Unicode; use base64 for binary data")
 	case parsed.Value == nil && parsed.Payload == nil:
@@ -105,7 +105,7 @@ func fromJSON(line []byte) (*parsedRecord, error) {
 	}
 
 	if parsed.Value == nil {
-		parsed.Value = parsed.Payload
+		parsed.Value = json.RawMessage(parsed.Payload)
 	}
 	parsed.Timestamp = cmp.Or(parsed.Timestamp, parsed.TS)
 
@@ -144,9 +144,15 @@ func fromJSON(line []byte) (*parsedRecord, error) {
 // partBytes returns the bytes of a key or a value. JSON other than a string or null stands for its own text.
 func partBytes(part string, field json.RawMessage, encoding string) ([]byte, error) {
 	var text *string
-	if field != nil && json.Unmarshal(field, &text) != nil {
+	switch field.Kind() {
+	case jsontext.KindInvalid, jsontext.KindNull: // the field is absent or null
+	case jsontext.KindString:
+		unquoted, _ := jsontext.AppendUnquote(make([]byte, 0, len(field)), field) // the caller has checked the syntax and IsUnicode
+		text = new(string(unquoted))
+	default:
 		text = new(string(field))
 	}
+
 	b, err := records.DecodeBytes(text, encoding)
 	if err != nil {
 		return nil, fmt.Errorf("invalid %s: %w", part, err)

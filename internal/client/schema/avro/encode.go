@@ -30,7 +30,7 @@ func (s *Schema) encode(json []byte, plain bool) ([]byte, error) {
 		return nil, err
 	}
 
-	e := encoder{out: []byte{}, plain: plain}
+	e := encoder{out: make([]byte, 0, len(json)), plain: plain}
 	if err := e.value(s.root, v); err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ func (s *Schema) Encode(text []byte, _ []int) ([]byte, error) {
 	if err = cmp.Or(p.budget.Err(), p.unsupported, err); err != nil {
 		return nil, explain(err)
 	}
-	return jsontree.Style{}.Append(nil, tree), nil
+	return jsontree.Style{}.Append(make([]byte, 0, len(text)), tree), nil
 }
 
 // program is a compiled schema with the state of the operation that is using it.

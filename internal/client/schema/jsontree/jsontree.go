@@ -56,7 +56,7 @@ func parse(text string, exact bool) (*Value, error) {
 	if err := checkDepth(text); err != nil {
 		return nil, err
 	}
-	if data := []byte(text); !json.Valid(data) {
+	if data := []byte(text); !jsontext.Value(data).IsValid(jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)) {
 		err := json.Unmarshal(data, new(json.RawMessage))
 		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 			return nil, fmt.Errorf("invalid JSON at line %d: %w", 1+strings.Count(text[:syntax.Offset], "\n"), err)
@@ -69,6 +69,10 @@ func parse(text string, exact bool) (*Value, error) {
 }
 
 func checkDepth(text string) error {
+	if strings.Count(text, "[")+strings.Count(text, "{") <= limit.Depth { // much faster than the loop
+		return nil
+	}
+
 	for i, depth := 0, 0; i < len(text); i++ {
 		switch text[i] {
 		case '"':

@@ -249,7 +249,8 @@ func (s *Schema) Encode(text []byte, index []int) ([]byte, error) {
 		}
 	}
 
-	payload, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend([]byte{}, message)
+	// protojson has already checked the required fields.
+	payload, err := proto.MarshalOptions{Deterministic: true, AllowPartial: true}.MarshalAppend(make([]byte, 0, len(text)), message)
 	return payload, cleanError(err)
 }
 
