@@ -57,10 +57,11 @@ func (p *Plan) planGroups(ctx context.Context) error {
 		return err
 	}
 
+	listing := admin.ListGroupsOnce(ctx)
 	var changes []pendingConfigs
 	for _, entry := range groups {
 		diff := p.compareConfigs(kmsg.ConfigResourceTypeGroupConfig, entry.Name, entry.Configs, have[entry.Name])
-		p.Warnings = append(p.Warnings, admin.GroupWarnings(ctx, diff.ConfigChange, have[entry.Name], planned)...)
+		p.Warnings = append(p.Warnings, admin.GroupWarnings(ctx, diff.ConfigChange, have[entry.Name], planned, listing)...)
 		if len(diff.details) == 0 {
 			continue
 		}

@@ -63,7 +63,8 @@ func (op *Operation) ChangeGroupConfigs(group string, req GroupConfigChange) (do
 	current, _ := admin.Configs(op, kind, group) // the user may be allowed only to change them
 	return jsontype.Done{
 		DryRun: op.DryRun, Command: line.String(), Message: strings.TrimSpace(prepared.Message + " " + message),
-		Warnings: admin.GroupWarnings(op, resources.ConfigChange{Name: group, Set: change.Set, Unset: change.Unset}, current[group], planned),
+		Warnings: admin.GroupWarnings(op, resources.ConfigChange{Name: group, Set: change.Set, Unset: change.Unset}, current[group], planned,
+			admin.ListGroupsOnce(op)),
 	}, nil
 }
 

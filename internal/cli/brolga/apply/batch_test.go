@@ -85,8 +85,10 @@ func TestResourcesOfOneKindShareRequests(t *testing.T) {
 		if len(plan.Changes) != test.changes {
 			t.Fatalf("%.60q: got %d changes, want %d", test.file, len(plan.Changes), test.changes)
 		}
-		if got := requests.count("DescribeConfigs"); got > 2 {
-			t.Errorf("%.60q: got %d DescribeConfigs requests", test.file, got)
+		for _, name := range []string{"DescribeConfigs", "ListGroups"} {
+			if got := requests.count(name); got > 2 {
+				t.Errorf("%.60q: got %d %s requests", test.file, got, name)
+			}
 		}
 
 		if err := plan.Execute(t.Context()); err != nil {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -34,11 +35,26 @@ type changedGroup struct {
 	offsets kadm.ShareOffsets
 }
 
+// GroupListing returns the groups that the user may describe.
+type GroupListing func() kadm.ListedGroups
+
+// ListGroupsOnce returns a listing that sends its request when it is first called, so that the changes of many groups can share it.
+func (a Admin) ListGroupsOnce(ctx context.Context) GroupListing {
+	return sync.OnceValue(func() kadm.ListedGroups {
+		ctx, cancel := a.Limit(ctx)
+		defer cancel()
+		listed, _ := kadm.NewClient(a.Kafka).ListGroups(ctx)
+		return listed
+	})
+}
+
 // GroupWarnings says which configs of a change can have no effect, and how the group could then lose records. current are the group's
 // configs before the change. Each warning names the next step. What the user may not describe is not checked.
-func (a Admin) GroupWarnings(ctx context.Context, change ConfigChange, current Configs, planned Planned) (warnings []string) {
+func (a Admin) GroupWarnings(
+	ctx context.Context, change ConfigChange, current Configs, planned Planned, groups GroupListing,
+) (warnings []string) {
 	warn := func(text string) { warnings = append(warnings, "Group "+change.Name+": "+text) }
-	group := a.describeChange(ctx, change, current)
+	group := a.describeChange(ctx, change, current, groups)
 
 	for _, key := range slices.Sorted(maps.Keys(change.Set)) {
 		if reason := a.whyNoEffect(ctx, group, key); reason != "" {
@@ -69,7 +85,7 @@ func (a Admin) GroupWarnings(ctx context.Context, change ConfigChange, current C
 }
 
 // describeChange looks up the type and the offsets of the group only if the change sets a config.
-func (a Admin) describeChange(ctx context.Context, change ConfigChange, current Configs) changedGroup {
+func (a Admin) describeChange(ctx context.Context, change ConfigChange, current Configs, groups GroupListing) changedGroup {
 	group := changedGroup{configs: maps.Collect(maps.All(current.Effective))}
 	maps.Copy(group.configs, change.Set)
 	for _, key := range change.Unset {
@@ -81,10 +97,8 @@ func (a Admin) describeChange(ctx context.Context, change ConfigChange, current 
 
 	ctx, cancel := a.Limit(ctx)
 	defer cancel()
-	client := kadm.NewClient(a.Kafka)
-	listed, _ := client.ListGroups(ctx)
-	if group.kind = strings.ToLower(listed[change.Name].GroupType); group.kind == "share" {
-		described, _ := client.DescribeShareGroupOffsets(ctx, change.Name)
+	if group.kind = strings.ToLower(groups()[change.Name].GroupType); group.kind == "share" {
+		described, _ := kadm.NewClient(a.Kafka).DescribeShareGroupOffsets(ctx, change.Name)
 		group.offsets = described[change.Name].Offsets
 	}
 	return group
