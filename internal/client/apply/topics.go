@@ -196,7 +196,7 @@ func (p *Plan) addTopicChanges(ctx context.Context, changes topicChanges) error 
 		next.change.Risk = cmp.Or(riskText(risks[next.name]), next.change.Risk)
 	}
 
-	if err := addValidated(ctx, p, changeTopics, changes.creations, admin.CreateTopics); err != nil {
+	if err := addValidated(ctx, p, changeTopics, changes.creations, admin.CreateTopicBatch); err != nil {
 		return err
 	}
 	if err := addValidated(ctx, p, changeTopics, changes.configs, admin.AlterConfigBatch); err != nil {

@@ -31,8 +31,8 @@ func (a Admin) CreateTopic(ctx context.Context, t NewTopic, dryRun bool) (create
 	return resp.Topics[0], failure.BrokerError(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
 }
 
-// CreateTopics creates topics in one request.
-func (a Admin) CreateTopics(ctx context.Context, topics []NewTopic, dryRun bool) (Results, error) {
+// CreateTopicBatch creates topics in one request.
+func (a Admin) CreateTopicBatch(ctx context.Context, topics []NewTopic, dryRun bool) (Results, error) {
 	resp, err := a.createTopics(ctx, topics, dryRun)
 	if err != nil {
 		return nil, err
