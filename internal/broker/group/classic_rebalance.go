@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -33,7 +34,9 @@ func (g *classicGroup) prepareRebalance(op *shard.Operation, reason string) {
 	g.assigning = false
 	g.m.Shard.Cancel(syncKey{g})
 
-	initial := g.state == empty
+	// A redrive uses its group as a lock, so no other member can join it.
+	isLock := g.protocolType != nil && *g.protocolType == adminapi.RedriveProtocolType
+	initial := g.state == empty && !isLock
 	g.setState(op, preparingRebalance)
 	g.m.log.Info("Preparing to rebalance group", "group", g.id, "generation", g.generation, "reason", reason)
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -214,6 +215,17 @@ func TestInitialRebalanceDelay(t *testing.T) {
 		if len(rb.Members) != 0 {
 			t.Fatalf("the follower sees %d members, want 0", len(rb.Members))
 		}
+	})
+}
+
+func TestRedriveLockDoesNotWaitForMoreMembers(t *testing.T) {
+	t.Parallel()
+	withEnv(t, func(o *Options) { o.Config.InitialRebalanceDelayMs = 3_000 }, func(w *testEnv) {
+		redrive := w.newClient(adminapi.RedriveGroupPrefix+"t", "a").static("a")
+		redrive.kind = adminapi.RedriveProtocolType
+		joining := redrive.join()
+		w.advance(time.Millisecond)
+		expectEqual(t, "generation", joining.result().GenerationId, 1)
 	})
 }
 

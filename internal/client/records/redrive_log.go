@@ -21,9 +21,6 @@ import (
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 )
 
-// RedriveProtocolType is the protocol type with which a redrive joins such a group to lock it.
-const RedriveProtocolType = "brolga-redrive"
-
 // RedriveLog tracks which records of a dead letter topic have been redriven. It is stored as the committed offsets
 // of a group, so all consoles and commands share it.
 type RedriveLog struct {
@@ -182,7 +179,7 @@ type redriveLock struct {
 	heartbeats sync.WaitGroup
 }
 
-// lockRedrive acquires the lock of a dead letter topic, which takes as long as the brokers' group.initial.rebalance.delay.ms. It
+// lockRedrive acquires the lock of a dead letter topic, which on Kafka takes as long as group.initial.rebalance.delay.ms. It
 // returns errRedriveLocked if the lock is held. The caller must call release.
 func (rw *ReadWriter) lockRedrive(ctx context.Context, topic string) (*redriveLock, error) {
 	// A JoinGroup request blocks its connection, so the shared client would delay the redrives of other topics.
@@ -210,7 +207,7 @@ func (l *redriveLock) join(ctx context.Context) error {
 	defer cancel()
 
 	join := kmsg.NewPtrJoinGroupRequest()
-	join.Group, join.InstanceID, join.ProtocolType = l.group, &l.instance, RedriveProtocolType
+	join.Group, join.InstanceID, join.ProtocolType = l.group, &l.instance, adminapi.RedriveProtocolType
 	join.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: l.instance}}
 	join.SessionTimeoutMillis = int32(redriveSessionTimeout.Milliseconds())
 	join.RebalanceTimeoutMillis = join.SessionTimeoutMillis

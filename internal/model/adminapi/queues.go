@@ -8,6 +8,9 @@ const QueueStatusOperation = "queues.status"
 // group, so the sampler's list of groups omits it unless it is requested by name, and its offsets in that topic do not expire.
 const RedriveGroupPrefix = "sent-back."
 
+// RedriveProtocolType is the protocol type with which a redrive joins such a group to lock it.
+const RedriveProtocolType = "brolga-redrive"
+
 // MaxQueues limits the share partitions in a QueueQuery.
 const MaxQueues = 100
 

@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/failure"
-	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 )
 
@@ -94,7 +93,7 @@ func (s *Sampler) addListedGroups(ctx context.Context, groups, prev *Groups) (re
 		for _, listed := range shard.Resp.(*kmsg.ListGroupsResponse).Groups {
 			// The groups of redrives are omitted, unless LoadGroups was given their names.
 			redrive := strings.HasPrefix(listed.Group, adminapi.RedriveGroupPrefix) &&
-				(listed.ProtocolType == "" || listed.ProtocolType == records.RedriveProtocolType)
+				(listed.ProtocolType == "" || listed.ProtocolType == adminapi.RedriveProtocolType)
 			if redrive && !slices.Contains(groups.requested, listed.Group) {
 				continue
 			}
