@@ -44,12 +44,22 @@ func ChoosePartitions(topic *clusterinfo.Topic, chosen []int32) ([]int32, error)
 
 // ReadRecord fetches the record at an offset, which may be a control record.
 func (rw *ReadWriter) ReadRecord(ctx context.Context, topic *clusterinfo.Topic, partition int32, offset int64) (*kgo.Record, error) {
+	// A limit of one byte fetches just the first batch, which a broker returns whatever its size (KIP-74).
+	found, err := readFrom(ctx, rw.Reader(topic, 1), topic, partition, offset)
+	if err != nil {
+		return nil, err
+	}
+	return found[0], nil
+}
+
+// readFrom returns the record at an offset, followed by those that the same fetch yields. They include control records.
+func readFrom(
+	ctx context.Context, reader *rangeread.Reader, topic *clusterinfo.Topic, partition int32, offset int64,
+) ([]*kgo.Record, error) {
 	if partition < 0 || int(partition) >= len(topic.Partitions) {
 		return nil, failure.NotFound("Partition not found.")
 	}
 
-	// A limit of one byte fetches just the first batch, which a broker returns whatever its size (KIP-74).
-	reader := rw.Reader(topic, 1)
 	reader.Control = true
 	result := reader.Read(ctx, []rangeread.Position{{Partition: partition, Offset: offset}})[partition]
 	// An offset outside the log is reported below, like any other that has no record.
@@ -58,10 +68,8 @@ func (rw *ReadWriter) ReadRecord(ctx context.Context, topic *clusterinfo.Topic, 
 		return nil, failure.OfPartition(topic.Name, partition, result.Err)
 	}
 
-	for _, r := range result.Records {
-		if r.Offset == offset {
-			return r, nil
-		}
+	if len(result.Records) > 0 && result.Records[0].Offset == offset {
+		return result.Records, nil
 	}
 	return nil, failure.NotFound("No record at offset " + strconv.FormatInt(offset, 10) +
 		". It was deleted, removed by compaction, or has not been written yet.")

@@ -132,6 +132,9 @@ type redriveJob struct {
 	metadata *clusterinfo.Metadata
 	done     jsontype.Done // set when the job has finished
 
+	cache       map[recordPosition]*kgo.Record // see read
+	cachedBytes int
+
 	batch       []letter
 	batchBytes  int
 	progress    RedriveProgress
@@ -166,7 +169,7 @@ func (j *redriveJob) runChosen() error {
 
 	j.progress.Total = jsontype.Int64(len(chosen))
 	for _, ref := range chosen {
-		r, err := j.plan.rw.ReadRecord(j.ctx, j.plan.Topic, ref.Partition, int64(ref.Offset))
+		r, err := j.read(j.plan.Topic, ref.Partition, int64(ref.Offset))
 		if err != nil {
 			return err
 		}
@@ -326,7 +329,7 @@ func (j *redriveJob) original(record *kgo.Record, origin *deadletter.Origin) (*k
 		return nil, err
 	}
 
-	original, err := j.plan.rw.ReadRecord(j.ctx, topic, origin.Partition, origin.Offset)
+	original, err := j.read(topic, origin.Partition, origin.Offset)
 	if err != nil {
 		switch f, _ := failure.Explain(err); f.Code {
 		case failure.CodeNotFound:

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/model/batch"
 )
@@ -149,6 +151,52 @@ func TestRedriveOfDeadLettersWithoutAPayload(t *testing.T) {
 	}
 	if end := f.redrive(records.Redrive{IgnoreTimestamps: true}); end.Sent != 1 || end.Failed != 0 {
 		t.Errorf("ignoring timestamps: %+v", end)
+	}
+}
+
+func TestRedriveDoesNotFetchForEachRecord(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	orders := f.topic("orders", 2)
+	f.topic("orders-dlq", 1)
+	const count = 200
+	f.fill("orders", 2, count, func(i int) string { return fmt.Sprint("job ", i) })
+	var letters []*kgo.Record
+	var chosen []records.RecordRef
+	for i := range count {
+		letters = append(letters, &kgo.Record{Headers: []kgo.RecordHeader{
+			{Key: "__dlq.errors.topic", Value: []byte("orders")}, {Key: "__dlq.errors.partition", Value: fmt.Append(nil, i%2)},
+			{Key: "__dlq.errors.offset", Value: fmt.Append(nil, i/2)},
+		}})
+		chosen = append(chosen, records.RecordRef{Offset: jsontype.Int64(i)})
+	}
+	f.write("orders-dlq", letters...)
+
+	var fetches atomic.Int32
+	f.fake.ControlKey(kmsg.Fetch.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+		fetches.Add(1)
+		return nil, nil, false
+	})
+	redrives := map[string]records.Redrive{"all": {}, "with a search": {Search: "job"}, "chosen": {Records: chosen}}
+	for name, redrive := range redrives {
+		fetches.Store(0)
+		redrive.Again = true
+		if end := f.redrive(redrive); end.Sent != count {
+			t.Errorf("%s: sent %d records, want %d", name, end.Sent, count)
+		}
+		if n := fetches.Load(); n > 10 {
+			t.Errorf("%s: got %d fetches for three small partitions", name, n)
+		}
+	}
+
+	for partition := range int32(2) {
+		for offset := range int64(len(redrives)+1) * count / 2 {
+			got, err := f.ReadRecord(t.Context(), orders, partition, offset)
+			f.check(err)
+			if want := fmt.Sprint("job ", offset%(count/2)*2+int64(partition)); string(got.Value) != want {
+				t.Fatalf("partition %d, offset %d: got %q, want %q", partition, offset, got.Value, want)
+			}
+		}
 	}
 }
 
