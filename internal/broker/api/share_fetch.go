@@ -18,7 +18,7 @@ import (
 //	v2  strict record limit (KIP-1206), lock renewal (KIP-1222)
 //
 // It fails with UNSUPPORTED_VERSION while the feature share.version is 0. The records are sent directly from the log
-// file, as in Fetch, unless the group keeps keys in order. A partition without records and without an error appears only in
+// file, as in Fetch, unless they are a small part of their batches. A partition without records or an error appears only in
 // the response to the request that adds it to the session. Difference from Kafka: the acquired ranges of a read_committed
 // group include neither aborted records nor control batches.
 func shareFetch(a *API, c *Call, body *wire.Reader, out *server.Response) error {

@@ -64,6 +64,11 @@ type acquirer struct {
 	copiedBytes int
 }
 
+func (a *acquirer) addCopy(e keyEntry) {
+	a.copies = append(a.copies, e)
+	a.copiedBytes += len(e.copy)
+}
+
 // acquire returns an acquirer for a member that starts at offset from.
 func (r *records) acquire(m *member, from int64, limits acquireLimits, p policy) acquirer {
 	return acquirer{records: r, owner: m, policy: p, limits: limits, seen: from}

@@ -73,6 +73,9 @@ func (p *partition) claim(fetch *fetchState, maxBytes int, why purpose) (_ claim
 	// An ordered group can be below the log's start while a member holds a deleted record.
 	claimed, ok := p.planLocked(fetch.config, why)
 	from := claimed.from
+	if from >= p.cache.next { // none of its records is available
+		p.cache.reset()
+	}
 	if !ok || from < start || from >= end || p.blockedLocked(from) {
 		return claim{}, false, nil
 	}
@@ -194,6 +197,7 @@ func (f *fetchState) take(claimed *claim) bool {
 	var (
 		acquisition  acquirer
 		from, to     = -1, 0 // byte range of the batches to send; from is negative until a record is acquired
+		first, last  int64   // their offsets
 		stoppedEarly bool    // at a batch that had no available records
 	)
 	ordered := claimed.heads.available > 0 // the setting as of the claim, which an ordered group gets only if a head is available
@@ -239,8 +243,9 @@ func (f *fetchState) take(claimed *claim) bool {
 			switch taken := acquisition.batch(span.batchSpan); {
 			case taken && from < 0:
 				from, to = span.from, span.to
+				first, last = span.first, span.last
 			case taken:
-				to = span.to
+				to, last = span.to, span.last
 			case from >= 0 && !span.skipped && !span.marker && acquisition.copies == nil:
 				done, stoppedEarly = true, true // do not send batches that other members have acquired
 			}
@@ -256,7 +261,12 @@ func (f *fetchState) take(claimed *claim) bool {
 		claimed.records.Release()
 	} else {
 		claimed.records.Cut(from, to)
-		if !f.thin(&claimed.records, &acquisition) {
+		// Sending from the log is cheaper unless it wastes much. An ordered group already has its copies, so it gains from them sooner.
+		part := float64(acquisition.taken) / float64(last-first+1)
+		if !ordered && part <= 0.25 && acquisition.taken <= maxSmallPoll {
+			f.copyAcquired(claimed, &acquisition)
+		}
+		if part > 0.75 || !f.thin(&claimed.records, &acquisition) {
 			claimed.records.OmitEmptyBatches()
 		}
 		p.source.Sent(claimed.records.Len())

@@ -17,7 +17,7 @@
 //	                  claim.go         batches are read, and acquire.go locks their available records
 //	                  delay.go         acquisition stops at the first batch that is not due
 //	                  order.go         with key order, only the first incomplete record of each key is acquired
-//	                  sparse.go        and the batches are reduced to those records
+//	                  sparse.go        batches are reduced to a few acquired records, with copies from the keys or record_cache.go
 //	                  confirm.go       the response is sent once a write has shown that this broker is still the leader
 //	ShareAcknowledge  results.go       acknowledge.go applies the member's acknowledgements
 //	                  writer.go        the response is sent once the coordinator has stored them

@@ -111,11 +111,12 @@ type Leader struct {
 	running sync.WaitGroup
 	// changes numbers the changes of all partitions, so that a fetch can tell which of them came after it.
 	changes atomic.Uint64
-	// copiedBytes is the size of the copies in all key indexes, plus what their readers have reserved; see maxNodeCopiedBytes.
+	// copiedBytes is the size of the copies in all key indexes and record caches, plus what readers have reserved; see maxNodeCopiedBytes.
 	copiedBytes atomic.Int64
 	// copyMemory limits the bytes of records that are being copied to dead-letter topics. One topic can hold only half of it, so that one
 	// that is unavailable does not stop the others.
 	copyMemory *fair.Semaphore[string]
+	buffers    sync.Pool // of *[]byte; see buffer
 
 	mu         sync.Mutex
 	partitions map[partitionKey]*partition
@@ -156,6 +157,17 @@ func NewLeader(opts LeaderOptions) *Leader {
 
 // nowMs returns the monotonic time used for lock deadlines.
 func (l *Leader) nowMs() int64 { return l.opts.Runtime.MonotonicMs() }
+
+// buffer returns a buffer of n bytes, which the caller puts back into l.buffers. A much larger one is dropped, because users are charged
+// only for what they need.
+func (l *Leader) buffer(n int) *[]byte {
+	b, ok := l.buffers.Get().(*[]byte)
+	if !ok || cap(*b) < n || cap(*b) > 2*n {
+		return new(make([]byte, n))
+	}
+	*b = (*b)[:n]
+	return b
+}
 
 // Close closes all share partitions and waits for background work to stop. Close the StateStore's connections first.
 func (l *Leader) Close() {

@@ -278,8 +278,7 @@ func (a *acquirer) takeHeads(span batchSpan) {
 			break
 		}
 		if fitsCopies && int64(len(a.copies)) == a.taken {
-			a.copies = append(a.copies, e)
-			a.copiedBytes += len(e.copy)
+			a.addCopy(e)
 		}
 
 		a.take(e.offset, e.offset, false)

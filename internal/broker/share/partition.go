@@ -38,6 +38,7 @@ type partition struct {
 	alarmMs int64       // when the timer fires, or noDeadline if it is not set
 
 	delay delay
+	cache recordCache
 
 	writing     bool   // set while a goroutine runs write
 	changes     uint64 // sequence number of the last change
@@ -150,6 +151,7 @@ func (p *partition) closeLocked(reason error) {
 	if p.records != nil {
 		p.records.setOrdered(false, nil) // releases the memory of the keys
 	}
+	p.cache.reset()
 	p.closed, p.records = reason, nil
 	close(p.ended)
 	if p.timer != nil {

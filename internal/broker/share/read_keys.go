@@ -51,15 +51,7 @@ func (f *fetchState) readKeys() {
 // index adds the keys of a claim to its partition's index, and releases the claim.
 func (f *fetchState) index(claimed *claim, deadlineMs int64) {
 	reader := claimed.keys
-	reader.fetch, reader.next = f, claimed.from
-	// Concurrent readers may all have counted on the same free bytes.
-	copyRoom := int64(reader.copyRoom)
-	if f.leader.copiedBytes.Add(copyRoom) > maxNodeCopiedBytes {
-		reader.copyRoom = 0
-	}
-	defer f.leader.copiedBytes.Add(-copyRoom)
-
-	reader.reserve(f.meter.Account())
+	finish := reader.begin(f, claimed.from)
 	reader.read(claimed, deadlineMs)
 	claimed.records.Release()
 
@@ -82,7 +74,7 @@ func (f *fetchState) index(claimed *claim, deadlineMs int64) {
 		}
 	}
 	p.unclaimLocked(&f.waiter, false)
-	reader.account.Release(reader.reserved)
+	finish()
 }
 
 // keyReader reads keys from the log without the partition's mutex.
@@ -109,6 +101,22 @@ func (x *keyIndex) newReader(locks int64) *keyReader {
 	known := len(x.entries)
 	copyLimit := min(int(maxNodeCopiedBytes-x.nodeCopied.Load())/copyShare, maxCopiedBytes)
 	return &keyReader{index: x, seed: x.seed, known: known, room: 2*int(locks) - known, copyRoom: max(copyLimit-x.copied, 0)}
+}
+
+// begin reserves memory for reading from an offset. finish releases what no entry has taken over.
+func (k *keyReader) begin(f *fetchState, from int64) (finish func()) {
+	k.fetch, k.next = f, from
+	// Concurrent readers may all have counted on the same free bytes.
+	copyRoom := int64(k.copyRoom)
+	if f.leader.copiedBytes.Add(copyRoom) > maxNodeCopiedBytes {
+		k.copyRoom = 0
+	}
+	k.reserve(f.meter.Account())
+
+	return func() {
+		k.account.Release(k.reserved)
+		f.leader.copiedBytes.Add(-copyRoom)
+	}
 }
 
 // reserve charges the most that the reader may keep. If that does not fit, the reader does without copies, then with fewer keys, and
@@ -141,10 +149,12 @@ func (k *keyReader) read(claimed *claim, deadlineMs int64) {
 		return
 	}
 
-	batches, err := claimed.records.Bytes()
+	batches := k.fetch.leader.buffer(claimed.records.Len())
+	defer k.fetch.leader.buffers.Put(batches)
+	err := claimed.records.CopyTo(*batches)
 	if err == nil {
 		headers := headerReader{aborted: claimed.aborted}
-		err = batch.ForEach(batches, func(header batch.Header, raw []byte) error {
+		err = batch.ForEach(*batches, func(header batch.Header, raw []byte) error {
 			span := headers.spanOf(&header)
 			if !span.skipped && !k.decode(&header, raw) {
 				k.unreadable = new(span)

@@ -7,10 +7,10 @@ import (
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
-// The heads of an ordered group are scattered over the log, so whole batches would reach the members many times over. They get sparse
+// With small polls, or the scattered heads of an ordered group, whole batches would reach the members many times over. They get sparse
 // batches instead. Like those that compaction leaves, these have the original header and only some of the records.
 
-// maxSparseBytes limits the uncompressed records that one fetch copies from a partition.
+// maxSparseBytes limits the uncompressed records that one fetch of an ordered group copies from a partition.
 const maxSparseBytes = 1 << 20
 
 // thin replaces records with sparse batches of the acquisition's copies. It leaves them as they are if that saves nothing or is not
@@ -18,12 +18,13 @@ const maxSparseBytes = 1 << 20
 func (f *fetchState) thin(records *Records, acquisition *acquirer) (replaced bool) {
 	copies := acquisition.copies
 	size := int64(acquisition.copiedBytes + len(copies)*batch.HeaderSize)
-	// If the setting was removed during the acquisition, its later records have no copies.
+	// A copy is missing if memory was short, compaction has removed the record, or key order ended during the acquisition.
 	if int64(len(copies)) < acquisition.taken || !f.meter.TryOptional(size) {
 		return false
 	}
 
-	var sparse []byte
+	sparse, scratch := make([]byte, 0, size), f.leader.buffer(acquisition.copiedBytes)
+	defer f.leader.buffers.Put(scratch)
 	batches := records.Batches()
 	for len(copies) > 0 {
 		header, _, err := batches.Next()
@@ -32,7 +33,7 @@ func (f *fetchState) thin(records *Records, acquisition *acquirer) (replaced boo
 		}
 
 		// The new CRC must cover only the header that was verified with the records. Compaction or corruption may have changed it since.
-		var body []byte
+		body := (*scratch)[:0]
 		stored := headerHash(&header)
 		header.Count = 0
 		for len(copies) > 0 && copies[0].header == stored {

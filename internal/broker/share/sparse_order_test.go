@@ -52,6 +52,15 @@ func TestOnlyAcquiredRecordsAreSent(t *testing.T) {
 	}
 }
 
+func TestBatchThatIsMostlyAcquiredIsSentFromTheLog(t *testing.T) {
+	withOrder(t, func(w *leaderEnv) {
+		w.produceKeys("abcdefghia")
+		if sent := w.consumer("a").sent(); len(sent) != 10 {
+			t.Errorf("%d records were sent, want the whole batch", len(sent))
+		}
+	})
+}
+
 func TestAcquiredRecordsAreSentIfTheOrderEndsDuringAFetch(t *testing.T) {
 	withOrder(t, func(w *leaderEnv) {
 		// The batches are so large that their headers need several reads, between which the fetch does not hold the mutex.
