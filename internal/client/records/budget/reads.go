@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kbin"
@@ -22,6 +23,7 @@ import (
 // Reads limits the memory and the concurrent fetches that a process uses to read records, across all clusters.
 type Reads struct {
 	memory  *Pool         // decoded records
+	scratch *sync.Pool    // of *[]byte, in which excerpts are collected before they are copied to memory
 	Fetches chan struct{} // semaphore for responses being received or decoded
 	// BatchBytes, if it is above batch.OutputCap, is how much of a batch may be decompressed. That costs time, but no memory.
 	BatchBytes int64
@@ -34,12 +36,14 @@ const DefaultReadMemory = 160 << 20
 
 // NewReads returns a budget of 8 concurrent fetches and the given number of bytes for decoded records.
 func NewReads(memory int64) *Reads {
-	return &Reads{memory: New(memory), Fetches: make(chan struct{}, 8)}
+	return &Reads{memory: New(memory), scratch: &sync.Pool{New: func() any { return new([]byte) }}, Fetches: make(chan struct{}, 8)}
 }
 
 // For returns a view of the budget that charges a user.
 func (b *Reads) For(user string) *Reads {
-	return &Reads{memory: b.memory.For(user), Fetches: b.Fetches, BatchBytes: b.BatchBytes, RecordBytes: b.RecordBytes}
+	view := *b
+	view.memory = b.memory.For(user)
+	return &view
 }
 
 const (
@@ -75,6 +79,7 @@ type excerpt struct {
 	limit       int64 // bytes, including overhead; the first record is kept even if it is larger
 	recordLimit int64 // Reads.RecordBytes
 	data        []byte
+	charged     bool  // data is from memory, rather than scratch space
 	overhead    int64 // bytes that the client library will allocate for the records
 	records     int   // number of records in data
 	full        bool
@@ -93,18 +98,24 @@ func (b *Reads) DecodeRecords(
 		return kgo.ProcessFetchPartition(opts, resp, &legacyDecompressor{left: maxLegacyBytes}, nil)
 	}
 
-	e := excerpt{memory: b.memory, from: opts.Offset, limit: limit, recordLimit: b.RecordBytes, distantTimestamps: map[int64]int64{}}
+	scratch := b.scratch.Get().(*[]byte)
+	defer b.scratch.Put(scratch)
+	e := excerpt{
+		memory: b.memory, data: *scratch, from: opts.Offset, limit: limit, recordLimit: b.RecordBytes, distantTimestamps: map[int64]int64{},
+	}
 	// The batches before an error are returned without it. The next fetch starts with the batch that has failed.
 	err := e.read(resp.RecordBatches, b.BatchBytes)
+	if !e.charged {
+		*scratch = e.data[:0]
+	}
 	if len(e.data) == 0 {
 		return kgo.FetchPartition{Err: err}, e.from
 	}
 
 	// The library's allocations can be charged only now that the records have been counted. grow has charged nothing for a
 	// buffer of ordinary size. For an oversized one, it has assumed an overhead of limit.
-	uncharged := int64(cap(e.data)) <= 2*limit
 	undercharged := e.overhead > max(limit, 4<<10)
-	if uncharged || undercharged {
+	if !e.charged || undercharged {
 		bothCopies := int64(cap(e.data)+len(e.data)) + e.overhead + limit
 		if bothCopies > b.memory.limit && e.records == 1 {
 			return kgo.FetchPartition{Err: ErrRecordTooLarge}, e.from // they would never fit
@@ -310,7 +321,7 @@ func (e *excerpt) grow(n int) error {
 		if err != nil {
 			return err
 		}
-		e.data = append(b, e.data...)
+		e.data, e.charged = append(b, e.data...), true
 	}
 	return nil
 }

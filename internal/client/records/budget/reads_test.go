@@ -1,6 +1,7 @@
 package budget
 
 import (
+	"bytes"
 	"errors"
 	"strings"
 	"testing"
@@ -93,5 +94,26 @@ func TestABatchThatExpandsTooMuchIsNotCalledCorrupt(t *testing.T) {
 	}
 	if text := failure.OfPartition("t", 0, part.Err).Error(); !strings.Contains(text, "64 MiB") || strings.Contains(text, "corrupt") {
 		t.Errorf("the message is %q", text)
+	}
+}
+
+func TestDecodedRecordsDoNotShareTheScratchSpace(t *testing.T) {
+	t.Parallel()
+	const limit = 1000
+	reads := NewReads(DefaultReadMemory)
+	var values, decoded [][]byte
+	for i, size := range []int{limit / 2, limit / 4, 10 * limit, limit / 2, 5 * limit, 1} {
+		values = append(values, bytes.Repeat([]byte{byte(i)}, size))
+		b := batch.NewBuilder(batch.NoProducer())
+		b.Append(1, nil, values[i])
+		p := &kmsg.FetchResponseTopicPartition{RecordBatches: b.Build(nil)}
+		part, _ := reads.DecodeRecords(kgo.ProcessFetchPartitionOpts{}, p, limit)
+		decoded = append(decoded, part.Records[0].Value)
+	}
+
+	for i := range values {
+		if !bytes.Equal(decoded[i], values[i]) {
+			t.Errorf("value %d was overwritten", i)
+		}
 	}
 }

@@ -133,7 +133,7 @@ func (d Decoded) Editable() []byte {
 // Decode decodes the key or the value of a record, which must not be null. If detect is true, ok is false for data
 // that is probably in another format.
 func (d *Decoder) Decode(record *kgo.Record, key, detect bool) (out Decoded, ok bool) {
-	data := schemaclient.DataOf(record, key)
+	data := schemaclient.DataWithoutSubject(record, key)
 	id, _, framed := schema.Unframe(data.Bytes, data.Header)
 	strength := explicit
 	switch {

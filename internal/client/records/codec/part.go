@@ -81,7 +81,7 @@ func (d *Decoder) Part(r *kgo.Record, key bool, deserializer string) Part {
 		return Deserialize(raw, deserializer)
 	}
 
-	p := Part{Raw: raw, Value: serde.Value{Text: raw}, Problem: framed.Problem, Framed: &framed}
+	p := Part{Raw: raw, Value: serde.Value{Text: raw}, Problem: framed.Problem, Framed: new(framed)} // &framed would allocate on every call
 	if framed.Problem == "" {
 		p.Value = serde.Value{Format: serde.Schema, Text: framed.Text}
 	}

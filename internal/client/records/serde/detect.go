@@ -1,6 +1,7 @@
 package serde
 
 import (
+	"encoding/binary"
 	"errors"
 	"unicode/utf8"
 
@@ -69,10 +70,16 @@ func candidates(data []byte) []builtin {
 
 // IsText reports whether data is UTF-8 without control characters other than whitespace and escape.
 func IsText(data []byte) bool {
-	for _, c := range data {
-		if c < 0x20 && c != '\n' && c != '\r' && c != '\t' && c != 0x1b {
+	for rest := data; len(rest) > 0; rest = rest[1:] {
+		for len(rest) > 8 && !hasControl(binary.LittleEndian.Uint64(rest)) {
+			rest = rest[8:]
+		}
+		if c := rest[0]; c < 0x20 && c != '\n' && c != '\r' && c != '\t' && c != 0x1b {
 			return false
 		}
 	}
 	return utf8.Valid(data)
 }
+
+// hasControl reports whether any of eight bytes is below 0x20. Only such a byte starts a borrow, which sets its high bit.
+func hasControl(word uint64) bool { return (word-0x2020202020202020)&^word&0x8080808080808080 != 0 }

@@ -23,7 +23,14 @@ type Data struct {
 
 // DataOf returns the key or the value of a record.
 func DataOf(r *kgo.Record, key bool) Data {
-	d := Data{Bytes: r.Value, Subject: schema.TopicSubject(r.Topic, key)}
+	d := DataWithoutSubject(r, key)
+	d.Subject = schema.TopicSubject(r.Topic, key)
+	return d
+}
+
+// DataWithoutSubject is DataOf for a caller that names the subject itself. It does not allocate.
+func DataWithoutSubject(r *kgo.Record, key bool) Data {
+	d := Data{Bytes: r.Value}
 	if key {
 		d.Bytes = r.Key
 	}
