@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -386,8 +387,8 @@ func (c *Client) Read(readers []*records.Reader, follow bool, each records.Recor
 	return c.manager.Records.Read(c.ctx, readers, follow, each)
 }
 
-// Resume makes a reader start at the committed offsets of a consumer group, which must have no members.
-func (c *Client) Resume(reader *records.Reader, group string) error {
+// Resume makes readers start at the committed offsets of a consumer group, which must have no members.
+func (c *Client) Resume(readers []*records.Reader, group string) error {
 	state, err := invoke(c, Target{group: group}, func(*Operation) (*sampler.Group, error) {
 		state := cmp.Or(c.manager.Groups.Newest.Load().Get(group), &sampler.Group{})
 		switch {
@@ -402,28 +403,34 @@ func (c *Client) Resume(reader *records.Reader, group string) error {
 		return err
 	}
 
-	committed := map[int32]int64{}
+	committed := map[clusterinfo.TopicPartition]int64{}
 	for p, commit := range state.Commits {
-		if p.Topic == reader.Topic() {
-			committed[p.Partition] = commit.Offset
-		}
+		committed[p] = commit.Offset
 	}
-	reader.Resume(committed)
+	for _, r := range readers {
+		r.Resume(committed)
+	}
 	return nil
 }
 
-// Commit stores how far Read has got with a reader as the offsets of a group without members.
-func (c *Client) Commit(ctx context.Context, reader *records.Reader, group string) error {
-	offsets := reader.Offsets()
-	if len(offsets) == 0 {
-		return nil
+// Commit stores how far Read has got with readers as the offsets of a group without members.
+func (c *Client) Commit(ctx context.Context, readers []*records.Reader, group string) (firstErr error) {
+	var offsets kadm.OffsetsList
+	for _, r := range readers {
+		offsets = append(offsets, r.Offsets().Sorted()...)
 	}
 
-	failed, err := c.manager.setOffsets(ctx, &sampler.Group{Name: group}, offsets)
-	for _, problem := range failed {
-		err = cmp.Or(err, problem)
+	// The coordinator writes the offsets of a request as one batch, whose size is limited.
+	const maxPartitions = 1000
+	for chunk := range slices.Chunk(offsets, maxPartitions) {
+		target := Target{Name: "resetGroup", group: group}
+		failed, err := c.manager.setOffsets(ctx, &sampler.Group{Name: group}, chunk.Offsets())
+		for p, problem := range failed {
+			target.topic, err = p.Topic, problem
+		}
+		firstErr = cmp.Or(firstErr, c.operation(target).commandError(err))
 	}
-	return c.operation(Target{Name: "resetGroup", group: group, topic: reader.Topic()}).commandError(err)
+	return firstErr
 }
 
 // Redrive sends the dead letters that a reader selects. It can be called again after a dry run, and then covers the same offsets.

@@ -15,10 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
-	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/records/codec"
-	"github.com/brolga-io/brolga/internal/client/records/rangeread"
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
@@ -39,6 +37,8 @@ type Selection struct {
 	Since, Until        *jsontype.Int64 // Unix time in milliseconds
 	// Warn receives what the user should know about the records, as soon as it is known.
 	Warn func(string)
+	// Flush is required to follow the topic. It is called when the records that have arrived so far have been passed on.
+	Flush func() error
 }
 
 // Reader reads a Selection, up to the end offsets at the time of its creation unless it follows the topic.
@@ -48,10 +48,10 @@ type Reader struct {
 	selection  Selection
 	plan       *Plan
 	scan       *Scan
-	noRegistry error           // why locateRegistry has found none
-	resumed    map[int32]int64 // the committed offsets that Resume was given
+	noRegistry error                                // why locateRegistry has found none
+	resumed    map[clusterinfo.TopicPartition]int64 // the committed offsets that Resume was given
 	warned     map[string]bool
-	positions  []rangeread.Position // where poll continues
+	partitions int // how many are being followed
 }
 
 // ReaderOptions configure a Reader. All fields are required.
@@ -175,10 +175,14 @@ func (r *Reader) KeepLast(ctx context.Context, n int64) error {
 // Topic returns the name of the topic.
 func (r *Reader) Topic() string { return r.selection.Topic }
 
-// Resume starts at a group's committed offsets, by partition.
-func (r *Reader) Resume(committed map[int32]int64) {
+func (r *Reader) partition(number int32) clusterinfo.TopicPartition {
+	return clusterinfo.TopicPartition{Topic: r.selection.Topic, Partition: number}
+}
+
+// Resume starts at a group's committed offsets.
+func (r *Reader) Resume(committed map[clusterinfo.TopicPartition]int64) {
 	for partition := range r.plan.Bounds {
-		if offset, ok := committed[partition]; ok {
+		if offset, ok := committed[r.partition(partition)]; ok {
 			r.seek(partition, max(0, offset))
 		}
 	}
@@ -192,7 +196,7 @@ func (r *Reader) Offsets() kadm.Offsets {
 	offsets := kadm.Offsets{}
 	for _, p := range r.scan.readers {
 		// The group can be beyond the last stable offset, and must not be moved back.
-		if before, ok := r.resumed[p.partition]; !ok || p.position() > before {
+		if before, ok := r.resumed[r.partition(p.partition)]; !ok || p.position() > before {
 			offsets.AddOffset(r.selection.Topic, p.partition, p.position(), noLeaderEpoch)
 		}
 	}
@@ -203,7 +207,8 @@ func (r *Reader) Offsets() kadm.Offsets {
 type RecordFunc func(*kgo.Record) (more bool, err error)
 
 // Read passes on the selected records of one reader after the other. Those of a partition are in offset order, and a topic's
-// partitions are merged by timestamp. With follow, it then waits for new records in all topics. Call Finish on each reader afterward.
+// partitions are merged by timestamp. With follow, it then waits for new records in all topics, which must be different and have
+// the same isolation level. Call Finish on each reader afterward.
 func (rw *ReadWriter) Read(ctx context.Context, readers []*Reader, follow bool, each RecordFunc) error {
 	more := true
 	for _, reader := range readers {
@@ -248,7 +253,7 @@ func (r *Reader) warnOfOpenTransactions(ctx context.Context) {
 
 	want := map[clusterinfo.TopicPartition]int64{}
 	for partition := range r.plan.Bounds {
-		want[clusterinfo.TopicPartition{Topic: r.selection.Topic, Partition: partition}] = clusterinfo.AtEnd
+		want[r.partition(partition)] = clusterinfo.AtEnd
 	}
 
 	// In this order, records that are written between the two requests do not look like an open transaction.
@@ -257,92 +262,6 @@ func (r *Reader) warnOfOpenTransactions(ctx context.Context) {
 		if stable.Err == nil && stable.Offset < ends[p].Offset {
 			r.warn(fmt.Sprintf("An open transaction hides the records of partition %d from offset %d on.", p.Partition, stable.Offset))
 		}
-	}
-}
-
-// follow continues finished scans without an end.
-func (rw *ReadWriter) follow(ctx context.Context, readers []*Reader, each RecordFunc) error {
-	const idleWait, partitionCheckInterval = 250 * time.Millisecond, 3 * time.Second
-	for _, r := range readers {
-		r.scan.fetcher.MaxWait = 0
-		for _, warning := range r.scan.Warnings() {
-			r.warn(warning)
-		}
-		for _, p := range r.scan.readers {
-			r.positions = append(r.positions, rangeread.Position{Partition: p.partition, Offset: p.next})
-		}
-	}
-
-	check := time.NewTicker(partitionCheckInterval)
-	defer check.Stop()
-	for wait := time.Duration(0); ; {
-		select {
-		case <-check.C:
-			metadata := rw.RefreshMetadata(ctx)
-			for _, r := range readers {
-				r.addNewPartitions(ctx, metadata.Topics[r.selection.Topic])
-			}
-		default:
-		}
-
-		// An idle topic or leader must not slow down a busy one, so only one fetch waits, and only after a round without records.
-		readers[0].scan.fetcher.MaxWait = wait
-		wait = idleWait
-		for _, r := range readers {
-			advanced, err := r.poll(ctx, each)
-			if err != nil || r.scan.Stopped != "" {
-				return err
-			}
-			if advanced {
-				wait = 0
-			}
-		}
-	}
-}
-
-// poll fetches once from each partition, and reports whether any of them had new offsets.
-func (r *Reader) poll(ctx context.Context, each RecordFunc) (advanced bool, err error) {
-	results := r.scan.fetcher.Read(ctx, r.positions)
-	if err := ctx.Err(); err != nil {
-		return false, err
-	}
-
-	for i, at := range r.positions {
-		result := results[at.Partition]
-		if errors.Is(result.Err, rangeread.ErrDeleted) {
-			r.Missed(at.Partition, at.Offset, result.Next)
-		} else if result.Err != nil {
-			return false, r.explain(ctx, failure.OfPartition(r.selection.Topic, at.Partition, result.Err))
-		}
-
-		if result.Next > at.Offset {
-			r.positions[i].Offset = result.Next
-			advanced = true
-		}
-
-		for _, record := range result.Records {
-			if !r.Matches(record) {
-				continue
-			}
-			if more, err := each(record); err != nil || !more {
-				r.scan.Stopped = "limit"
-				return advanced, err
-			}
-		}
-	}
-	return advanced, nil
-}
-
-// addNewPartitions makes poll read the partitions that were added to the topic, from offset 0, unless the selection names partitions.
-func (r *Reader) addNewPartitions(ctx context.Context, topic *clusterinfo.Topic) {
-	if len(r.selection.Partitions) > 0 || topic == nil || len(topic.Partitions) <= len(r.positions) {
-		return
-	}
-	if r.scan.fetcher.Topic.Refresh(ctx) != nil { // the next fetch reports a deleted topic
-		return
-	}
-	for len(r.positions) < len(topic.Partitions) {
-		r.positions = append(r.positions, rangeread.Position{Partition: int32(len(r.positions))})
 	}
 }
 

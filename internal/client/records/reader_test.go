@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 )
@@ -34,6 +35,9 @@ func (f *fixture) produce(topic string, values ...string) {
 func (f *fixture) reader(in records.Selection) *records.Reader {
 	f.t.Helper()
 	in.Warn = func(text string) { f.t.Errorf("%s: %s", in.Topic, text) }
+	if in.Flush == nil {
+		in.Flush = func() error { return nil }
+	}
 	r, err := f.NewReader(f.t.Context(), in, records.ReaderOptions{
 		Patience: waittest.Timeout, Explain: unchanged, Registry: func() (*codec.Registry, error) { return nil, errors.New("no registry") },
 	})
@@ -76,7 +80,7 @@ func TestSeveralTopics(t *testing.T) {
 	f.produce("ord-1", "6")
 	resumed := open(0)
 	for i, r := range resumed {
-		r.Resume(map[int32]int64{0: stopped[i].Offsets()[r.Topic()][0].At})
+		r.Resume(map[clusterinfo.TopicPartition]int64{{Topic: r.Topic()}: stopped[i].Offsets()[r.Topic()][0].At})
 	}
 	expect(resumed, unlimited, "65")
 

@@ -1,12 +1,12 @@
 package records
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
+	"runtime"
 	"strings"
 	"syscall"
 
@@ -97,9 +97,8 @@ type consumer struct {
 	topics      []string
 	readers     []*records.Reader // in the order of topics
 	readerOf    map[string]*records.Reader
-	table       *table        // nil unless the records are shown as a table
-	encoder     *json.Encoder // writes to encoded
-	encoded     bytes.Buffer
+	table       *table // nil unless the records are shown as a table
+	encoder     *json.Encoder
 	line        []byte
 	printed     int64
 	undecodable int
@@ -192,10 +191,15 @@ func (s *consumer) open() (err error) {
 }
 
 func (s *consumer) run(c action.Call, args []string) (err error) {
+	// Reading holds only a few megabytes at a time, so garbage would be collected after almost every fetch. This buffer, which is never
+	// touched, postpones that. Unlike a higher GOGC, it does not multiply the memory of a large read.
+	defer runtime.KeepAlive(make([]byte, 32<<20))
+
 	s.Call = c
+	s.selection.Flush = c.Flush
 	s.selection.Uncommitted = s.isolation == "read_uncommitted"
-	s.selection.KeepUndecodable = s.group != "" // print stops at them
-	s.encoder = json.NewEncoder(&s.encoded)     // PrintJSONLine would copy each record
+	s.selection.KeepUndecodable = s.group != ""     // print stops at them
+	s.encoder = json.NewEncoder(jsonOutput{c.Call}) // PrintJSONLine would copy each record
 	s.encoder.SetEscapeHTML(false)
 
 	if s.topics, err = s.selector.ExpandInOrder(c, args); err != nil {
@@ -290,9 +294,9 @@ func (s *consumer) print(record *kgo.Record) (more bool, err error) {
 	more = s.printed != flagtype.ValueOr(s.count, 0) // without --count, the limit of 0 is never reached
 	switch {
 	case s.nested:
-		return more, s.printJSON(records.NewJSONRecord(record, key, value, records.NestExact))
+		return more, s.encoder.Encode(records.NewJSONRecord(record, key, value, records.NestExact))
 	case s.JSON:
-		return more, s.printJSON(records.NewJSONRecord(record, key, value, records.NestNone))
+		return more, s.encoder.Encode(records.NewJSONRecord(record, key, value, records.NestNone))
 	case s.table != nil:
 		s.line = s.table.appendRecord(s.line[:0], record, cell(key, keyLacks), cell(value, valueLacks))
 	case s.format != nil:
@@ -310,13 +314,10 @@ func (s *consumer) print(record *kgo.Record) (more bool, err error) {
 	return more, err
 }
 
-func (s *consumer) printJSON(record *records.JSONRecord[any]) error {
-	s.encoded.Reset()
-	if err := s.encoder.Encode(record); err != nil {
-		return err
-	}
-	return s.WriteJSON(s.encoded.Bytes())
-}
+// jsonOutput is standard output for a json.Encoder, which writes each value with one call.
+type jsonOutput struct{ *native.Call }
+
+func (o jsonOutput) Write(text []byte) (int, error) { return len(text), o.WriteJSON(text) }
 
 // orNull returns what kafka-console-consumer prints for a key or a value.
 func orNull(b []byte) []byte {

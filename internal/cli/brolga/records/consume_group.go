@@ -15,19 +15,13 @@ import (
 // catchUpGroup reads from a group's offsets to the end. It does not join the group, because a member could not tell whether the
 // topic has been read completely.
 func (s *consumer) catchUpGroup() error {
-	for _, r := range s.readers {
-		if err := s.Cluster.Resume(r, s.group); err != nil {
-			return err
-		}
+	if err := s.Cluster.Resume(s.readers, s.group); err != nil {
+		return err
 	}
 
 	// The progress up to an error is still committed.
 	err := s.Cluster.Read(s.readers, false, s.print)
-	for _, r := range s.readers {
-		committed := s.commit(func(ctx context.Context) error { return s.Cluster.Commit(ctx, r, s.group) })
-		err = cmp.Or(err, committed)
-	}
-	return err
+	return cmp.Or(err, s.commit(func(ctx context.Context) error { return s.Cluster.Commit(ctx, s.readers, s.group) }))
 }
 
 // joinGroup reads as a member of the group.

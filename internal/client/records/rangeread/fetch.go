@@ -1,11 +1,13 @@
 package rangeread
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -84,54 +86,92 @@ func (r *Reader) fetch(ctx context.Context, broker kmsg.Requestor, positions []P
 		}
 	}
 
-	resp, err := r.request(positions).RequestWith(ctx, broker)
-	if err != nil {
-		return err
-	}
-	if err := kerr.ErrorForCode(resp.ErrorCode); err != nil {
-		return err
-	}
-
-	// A broker that throttles a client responds without records.
-	withheld := failure.ErrStalled
-	if resp.ThrottleMillis > 0 {
-		withheld = failure.ErrThrottled
-	}
-
-	parts := map[int32]*kmsg.FetchResponseTopicPartition{}
-	for _, t := range resp.Topics {
-		for i := range t.Partitions {
-			parts[t.Partitions[i].Partition] = &t.Partitions[i]
-		}
-	}
-
+	var cursors []Cursor
 	for _, at := range positions {
+		cursors = append(cursors, Cursor{r, at})
+	}
+	resp := Fetch(ctx, broker, r.MaxWait, cursors)
+	if resp.parts == nil {
+		return resp.withheld
+	}
+
+	for _, c := range cursors {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		into[at.Partition] = r.decode(at, parts[at.Partition], withheld)
+		into[c.Partition] = resp.Result(c)
 	}
 	return nil
 }
 
-func (r *Reader) request(positions []Position) *kmsg.FetchRequest {
+// Cursor is a position in the topic of a Reader.
+type Cursor struct {
+	*Reader
+	Position
+}
+
+// Response is the outcome of Fetch. Its records have yet to be decoded.
+type Response struct {
+	parts    map[partitionKey]*kmsg.FetchResponseTopicPartition // nil if the request has failed
+	withheld error                                              // why records that should exist are missing, such as the failure of the request
+}
+
+// partitionKey identifies a partition in a response, which has either the name or the ID of its topic (KIP-516).
+type partitionKey struct {
+	name      string
+	id        [16]byte
+	partition int32
+}
+
+// Fetch sends one request for cursors of any topics, whose readers must have the same isolation level. The broker may wait for
+// records. Unlike Read, Fetch neither retries nor uses Slots. It can run while the readers are in use.
+func Fetch(ctx context.Context, broker kmsg.Requestor, wait time.Duration, cursors []Cursor) Response {
+	resp, err := newRequest(wait, cursors).RequestWith(ctx, broker)
+	if err == nil {
+		err = kerr.ErrorForCode(resp.ErrorCode)
+	}
+	if err != nil {
+		return Response{withheld: err}
+	}
+
+	out := Response{parts: make(map[partitionKey]*kmsg.FetchResponseTopicPartition, len(cursors)), withheld: failure.ErrStalled}
+	if resp.ThrottleMillis > 0 { // a broker that throttles a client responds without records
+		out.withheld = failure.ErrThrottled
+	}
+	for _, t := range resp.Topics {
+		for i := range t.Partitions {
+			out.parts[partitionKey{t.Topic, t.TopicID, t.Partitions[i].Partition}] = &t.Partitions[i]
+		}
+	}
+	return out
+}
+
+// Result decodes the records at one of the cursors. Only Read tells ErrDeleted from other offsets that are out of range.
+func (r Response) Result(c Cursor) Result {
+	part := cmp.Or(r.parts[partitionKey{id: c.ID, partition: c.Partition}], r.parts[partitionKey{name: c.Name, partition: c.Partition}])
+	return c.decode(c.Position, part, r.withheld)
+}
+
+func newRequest(wait time.Duration, cursors []Cursor) *kmsg.FetchRequest {
 	req := kmsg.NewPtrFetchRequest()
-	req.MaxWaitMillis = int32(r.MaxWait.Milliseconds())
+	req.MaxWaitMillis = int32(wait.Milliseconds())
 	req.MinBytes, req.MaxBytes = 1, maxResponseBytes
-	if r.Committed {
+	if cursors[0].Committed {
 		req.IsolationLevel = 1 // read_committed
 	}
 
-	topic := kmsg.FetchRequestTopic{Topic: r.Name, TopicID: r.ID}
-	for _, at := range positions {
-		p := kmsg.NewFetchRequestTopicPartition()
-		p.Partition, p.FetchOffset, p.PartitionMaxBytes = at.Partition, at.Offset, r.MaxBytes
-		if at.Epochs != nil {
-			p.CurrentLeaderEpoch, p.LastFetchedEpoch = at.Epochs.Leader, at.Epochs.LastRecord
+	for i, c := range cursors {
+		if i == 0 || c.Reader != cursors[i-1].Reader {
+			req.Topics = append(req.Topics, kmsg.FetchRequestTopic{Topic: c.Name, TopicID: c.ID})
 		}
+		p := kmsg.NewFetchRequestTopicPartition()
+		p.Partition, p.FetchOffset, p.PartitionMaxBytes = c.Partition, c.Offset, c.MaxBytes
+		if c.Epochs != nil {
+			p.CurrentLeaderEpoch, p.LastFetchedEpoch = c.Epochs.Leader, c.Epochs.LastRecord
+		}
+		topic := &req.Topics[len(req.Topics)-1]
 		topic.Partitions = append(topic.Partitions, p)
 	}
-	req.Topics = append(req.Topics, topic)
 	return req
 }
 
