@@ -341,8 +341,8 @@ func TestOneDirectoryFails(t *testing.T) {
 	for i := range 4 {
 		n.create(fmt.Sprint("t", i))
 	}
-	// A file replaces the directory while the broker is running.
-	if err := os.RemoveAll(bad); err != nil {
+	// A file replaces the directory while the broker is running. Deleting the directory would race with the broker's writes.
+	if err := os.Rename(bad, bad+".gone"); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(bad, nil, 0o600); err != nil {
