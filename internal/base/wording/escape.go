@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 )
@@ -63,11 +64,14 @@ func EscapeError(err error) string {
 	return Escape(text)
 }
 
+// plainWord matches a word that a shell takes literally.
+var plainWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\w.,:=/@%+-]+$`) })
+
 // ShellQuote quotes s as a single word for a POSIX shell. The result has nothing that Escape would change: a word with such characters
 // is written as $'...' with octal escapes, which bash, zsh and BusyBox understand. A shell that does not, such as an older dash,
 // sees one harmless word that matches nothing.
 func ShellQuote(s string) string {
-	if regexp.MustCompile(`^[\w.,:=/@%+-]+$`).MatchString(s) {
+	if plainWord().MatchString(s) {
 		return s
 	}
 	if Escape(s) == s {

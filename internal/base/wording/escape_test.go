@@ -72,3 +72,9 @@ func FuzzEscapedTextIsSafe(f *testing.F) {
 		}
 	})
 }
+
+func TestShellQuoteDoesNotCompileItsPatternAgain(t *testing.T) {
+	if got := testing.AllocsPerRun(100, func() { ShellQuote("orders-1") }); got > 5 {
+		t.Errorf("got %.0f allocations, want at most 5", got)
+	}
+}

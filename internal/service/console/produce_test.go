@@ -2,6 +2,7 @@ package console
 
 import (
 	"bytes"
+	"slices"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -11,6 +12,21 @@ import (
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
+
+func TestRecordsThatFitNoCommandAreNotFormatted(t *testing.T) {
+	allocations := func(count int) float64 {
+		in := view.Produce{Messages: make([]view.NewMessage, count)}
+		batch := slices.Repeat([]*kgo.Record{{Value: bytes.Repeat([]byte("v"), maxCommandText/4)}}, count)
+		return testing.AllocsPerRun(10, func() {
+			if command := produceCommand(nil, "t", in, batch); command != "" {
+				t.Errorf("got a command of %d bytes, want none", len(command))
+			}
+		})
+	}
+	if few, many := allocations(10), allocations(1000); many > 2*few {
+		t.Errorf("got %.0f allocations for 1,000 records, and %.0f for 10", many, few)
+	}
+}
 
 // TestReusedRecordPartsAreIdentical verifies that the parts copied from a source record are byte-identical, regardless of content
 // and length.

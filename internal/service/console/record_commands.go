@@ -21,8 +21,13 @@ const maxCommandText = 4000
 func produceCommand(cluster *cluster, topic string, in view.Produce, batch []*kgo.Record) string {
 	copies := max(1, in.Copies)
 	var lines []string
+	size := 0
 	for i, m := range in.Messages {
-		lines = append(lines, recordLine(m, batch[i*copies])) // the copies of each record are adjacent
+		line := recordLine(m, batch[i*copies]) // the copies of each record are adjacent
+		if size += len(line); size > maxCommandText {
+			return "" // formatting the rest would cost more than writing it
+		}
+		lines = append(lines, line)
 	}
 
 	source := `printf '%s\n' ` + manage.CommandLine(lines...)
