@@ -46,10 +46,15 @@ func (a *API) groupWaits(c *Call, query adminapi.GroupWaitsQuery) (result admina
 		return result, nil
 	}
 
+	if len(query.Groups) > adminapi.MaxGroupWaits {
+		return result, wire.Errorf(wire.InvalidRequest, "At most %d groups can be named.", adminapi.MaxGroupWaits)
+	}
+
 	var groups, others []health.Group
 	groups, result.Watched = a.GroupWaits()
 	for _, group := range groups {
-		if (query.Group != "" && group.Name != query.Group) || !a.isAllowed(c, auth.Describe, auth.Group, group.Name) {
+		selected := (query.Group == "" || group.Name == query.Group) && (query.Groups == nil || slices.Contains(query.Groups, group.Name))
+		if !selected || !a.isAllowed(c, auth.Describe, auth.Group, group.Name) {
 			continue
 		}
 		group = group.Restrict(func(topic string) bool { return a.isAllowed(c, auth.Describe, auth.Topic, topic) })

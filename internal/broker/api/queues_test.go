@@ -141,3 +141,20 @@ func TestGroupWaitsSayIfLateGroupsAreLeftOut(t *testing.T) {
 		}
 	}
 }
+
+func TestGroupWaitsOfNamedGroupsAreNotLeftOut(t *testing.T) {
+	t.Parallel()
+	waits := []health.Wait{{Topic: "t", Duration: time.Minute}}
+	groups := slices.Repeat([]health.Group{{Name: "other", Limit: time.Hour, Waits: waits}}, adminapi.MaxGroupWaits)
+	groups = append(groups, health.Group{Name: "last", Limit: time.Hour, Waits: waits})
+	a := &API{}
+	a.GroupWaits = func() ([]health.Group, bool) { return groups, true }
+
+	got, err := a.groupWaits(nil, adminapi.GroupWaitsQuery{Groups: []string{"last", "missing"}})
+	if err != nil || len(got.Groups) != 1 || got.Groups[0].Name != "last" {
+		t.Errorf("got %d groups and the error %v, want only the last group", len(got.Groups), err)
+	}
+	if _, err := a.groupWaits(nil, adminapi.GroupWaitsQuery{Groups: make([]string, adminapi.MaxGroupWaits+1)}); err == nil {
+		t.Error("a query with too many names was accepted")
+	}
+}

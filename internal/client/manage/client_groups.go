@@ -1,6 +1,7 @@
 package manage
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -11,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/health"
 )
@@ -74,16 +76,30 @@ func (c *Client) Groups() (all []GroupState, missing string, err error) {
 
 // Group returns one group.
 func (c *Client) Group(name string) (GroupState, error) {
-	return invoke(c, Target{Name: "getGroup", group: name}, func(op *Operation) (GroupState, error) {
-		if _, _, err := op.FindGroup(name); err != nil {
-			return GroupState{}, err
+	group := c.NamedGroups(name)[name]
+	return group, group.Problem
+}
+
+// NamedGroups returns an entry for each name. The entry of a group that does not exist, or could not be loaded, has a Problem.
+func (c *Client) NamedGroups(names ...string) map[string]GroupState {
+	all := map[string]GroupState{}
+	for chunk := range slices.Chunk(names, adminapi.MaxGroupWaits) { // the brokers would leave out the waits of further groups
+		found, err := invoke(c, Target{Name: "getGroup"}, func(op *Operation) ([]GroupState, error) {
+			groups, err := c.manager.LoadGroups(op, chunk...)
+			if err != nil {
+				return nil, err
+			}
+			return c.groupStates(op, groups)
+		})
+
+		for _, name := range chunk {
+			all[name] = GroupState{Problem: cmp.Or(err, c.operation(Target{}).commandError(groupNotFound(name)))}
 		}
-		all, err := c.groupStates(op, c.manager.Groups.Newest.Load())
-		if err != nil {
-			return GroupState{}, err
+		for _, group := range found {
+			all[group.Name] = group
 		}
-		return all[0], nil
-	})
+	}
+	return all
 }
 
 // groupStates describes groups with their lag. It requests the end offsets after the committed ones, so that no group appears to be

@@ -30,10 +30,13 @@ func (op *Operation) FindGroup(name string) (*sampler.Group, *sampler.Ends, erro
 
 	group := op.Manager.CurrentGroups(op, groups, name).Get(name)
 	if group == nil {
-		message := "Group not found: " + wording.Clip(name, 200) + "."
-		return nil, nil, &failure.Error{Status: 404, Code: kerr.GroupIDNotFound.Message, Message: message}
+		return nil, nil, groupNotFound(name)
 	}
 	return group, ends, nil
+}
+
+func groupNotFound(name string) error {
+	return &failure.Error{Status: 404, Code: kerr.GroupIDNotFound.Message, Message: "Group not found: " + wording.Clip(name, 200) + "."}
 }
 
 // OffsetRows returns a row for each partition that is assigned to a member or has a

@@ -38,9 +38,10 @@ const GroupWaitsOperation = "group.waits"
 // MaxGroupWaits limits the groups in GroupWaits, and the partitions of each.
 const MaxGroupWaits = 200
 
-// GroupWaitsQuery selects one group, or all if Group is empty.
+// GroupWaitsQuery selects one group, several, or all if it is empty. A broker of an earlier release ignores Groups.
 type GroupWaitsQuery struct {
-	Group string `json:"group,omitempty"`
+	Group  string   `json:"group,omitempty"`
+	Groups []string `json:"groups,omitempty"`
 }
 
 // GroupWaits lists the groups for which records are waiting, according to the broker's built-in console. Those with a warning come first.

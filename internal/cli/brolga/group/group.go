@@ -200,7 +200,10 @@ func groupDescribe(env *process.Env) *cobra.Command {
 			"--json prints an object for one name, and otherwise an array.\n\n" + patternHelp,
 		Example: "brolga group describe billing\nbrolga group describe 'billing*' --json",
 		Run: action.Connected(func(c action.Call, args []string) error {
-			return selector.DescribeAll(c, args, func(name string) (any, error) { return describeGroup(c, name) })
+			return selector.DescribeAll(c, args, func(names []string) action.Describer {
+				groups := c.Cluster.NamedGroups(names...)
+				return func(name string) (any, error) { return describeGroup(c, groups[name]) }
+			})
 		}),
 	})
 	selector.AddFlag(cmd)
@@ -227,10 +230,9 @@ func explainWait(c action.Call, group manage.GroupState) {
 }
 
 // describeGroup prints a group, unless the output is JSON, and returns its details. If they include an error, it also returns that.
-func describeGroup(c action.Call, name string) (any, error) {
-	group, err := c.Cluster.Group(name)
-	if err != nil {
-		return nil, err
+func describeGroup(c action.Call, group manage.GroupState) (any, error) {
+	if group.Problem != nil {
+		return nil, group.Problem
 	}
 
 	details := groupDetails{
@@ -264,13 +266,14 @@ func describeGroup(c action.Call, name string) (any, error) {
 	var queues, configs [][]string
 	if details.Type == "share" {
 		details.Queues, queues = queuesOf(group.Queue)
-		if details.Configs, err = c.Cluster.GroupConfigs(name); err != nil {
+		var err error
+		if details.Configs, err = c.Cluster.GroupConfigs(group.Name); err != nil {
 			c.Warn("The configs are not shown. " + err.Error())
 		}
 		named := details.Configs[config.DeadLetterTopicKey]
 		details.DeadLetterTopic = cmp.Or(group.DeadLetterTopic, named)
 		if warning := c.Cluster.DeadLetterWarning(named); warning != "" {
-			c.Warn("Group " + name + ": " + warning)
+			c.Warn("Group " + group.Name + ": " + warning)
 		}
 		for _, key := range slices.Sorted(maps.Keys(details.Configs)) {
 			configs = append(configs, action.Row(key, details.Configs[key]))

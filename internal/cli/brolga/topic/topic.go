@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -147,7 +148,11 @@ func topicDescribe(env *process.Env) *cobra.Command {
 			patternHelp,
 		Example: "brolga topic describe orders\nbrolga topic describe orders 'payments*' --all-configs",
 		Run: action.Connected(func(c action.Call, args []string) error {
-			return selector.DescribeAll(c, args, func(name string) (any, error) { return describeTopic(c, name, allConfigs) })
+			return selector.DescribeAll(c, args, func(names []string) action.Describer {
+				// Brokers report the sizes of all their replicas, so ask them only once.
+				usage := sync.OnceValues(func() (map[string]manage.TopicUsage, error) { return c.Cluster.TopicUsage(names...) })
+				return func(name string) (any, error) { return describeTopic(c, name, allConfigs, usage) }
+			})
 		}),
 	})
 	cmd.Flags().BoolVar(&allConfigs, "all-configs", false, "include the configs that the topic inherits")
@@ -158,7 +163,7 @@ func topicDescribe(env *process.Env) *cobra.Command {
 
 // describeTopic prints a topic, unless the output is JSON, and returns its details. If only a part of them is unknown, it returns them
 // together with an error. Without allConfigs, configs that are denied or unsupported cause only a warning.
-func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
+func describeTopic(c action.Call, name string, allConfigs bool, loadUsage func() (map[string]manage.TopicUsage, error)) (any, error) {
 	topic, err := c.Cluster.Topic(name)
 	if err != nil {
 		return nil, err
@@ -172,7 +177,7 @@ func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 	var incomplete error
 	if c.Wide() {
 		var usage map[string]manage.TopicUsage
-		usage, incomplete = c.Cluster.TopicUsage(name)
+		usage, incomplete = loadUsage()
 		details.TopicUsage = usage[name]
 	}
 

@@ -97,10 +97,19 @@ func (s *Selector) RegexHint(args ...string) string {
 	return "; only * and ? are special, unless --regex is given"
 }
 
-// DescribeAll calls describe for each name that args select, even after an error. describe prints text unless c.JSON is set, and returns
-// its JSON document, or nil. The documents are printed as an array, unless the only argument is a name.
-func (s *Selector) DescribeAll(c Call, args []string, describe func(name string) (any, error)) error {
-	names, failed := s.Expand(c, args)
+// A Describer prints text about a name, unless the output is JSON, and returns its JSON document, or nil.
+type Describer func(name string) (any, error)
+
+// DescribeAll describes each name that args select, even after an error. load first gets all the names, so that it can request what they
+// need at once. The documents are printed as an array, unless the only argument is a name.
+func (s *Selector) DescribeAll(c Call, args []string, load func(names []string) Describer) error {
+	names, err := s.Expand(c, args)
+	if err != nil {
+		return err
+	}
+
+	describe := load(names)
+	var failed error
 	var documents []any
 	for _, name := range names {
 		if len(documents) > 0 && !c.JSON {

@@ -32,6 +32,8 @@ func (s *Sampler) ReportedWaits(ctx context.Context, groups *Groups) ReportedWai
 	var query adminapi.GroupWaitsQuery
 	if len(groups.Names) == 1 {
 		query.Group = groups.Names[0]
+	} else if len(groups.Names) <= adminapi.MaxGroupWaits {
+		query.Groups = groups.Names
 	}
 	var requests sync.WaitGroup
 	for i, b := range meta.Brokers {
