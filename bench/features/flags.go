@@ -26,7 +26,7 @@ func (r result) measured() bool {
 // growth returns how many times more CPU time the large input has taken, apart from the start of a command. Other fixed costs lower
 // it, so a cost that grows faster than the input may show only with -scale.
 func (r result) growth() float64 {
-	const resolution = 0.001 // seconds
+	resolution := max(0.001, r.small.startup/4) // in seconds; the cost of a start varies by about that much
 	return (r.large.cpu() - r.large.startup) / max(r.small.cpu()-r.small.startup, resolution)
 }
 

@@ -31,6 +31,7 @@ func TestFlags(t *testing.T) {
 		{"wait for each item", own(busy(0.1), cost{wall: 21, client: 1}), nil, []string{"WAITS 20.0 s"}},
 		{"growth behind the start of a command", own(cost{client: 0.05, startup: 0.04}, cost{client: 4, startup: 0.04}), nil,
 			[]string{"GROWS faster than the input"}},
+		{"small cost within the noise of a start", own(cost{client: 0.041, startup: 0.04}, cost{client: 0.5, startup: 0.04}), nil, nil},
 		{"long but busy", own(busy(3), busy(4)), nil, nil},
 		{"close to the peer", linear, []result{peer("consume", kcat, 0.6)}, nil},
 		{"behind the best peer", linear, []result{peer("consume", javaTool, 5), peer("consume", kcat, 0.4)}, []string{"SLOWER than kcat"}},
