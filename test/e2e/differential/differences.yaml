@@ -823,7 +823,7 @@
     - {field: 'ShareFetch\..*\.AcquiredRecords', kafka: '\(\d+×[2-9] .*', brolga: '\((\d+×[2-9] ?)+\)', extent: sequence}
 - name: share-aborted
   section: Share groups
-  brolga: A fetch may skip transaction markers instead of acquiring them, and with `read_committed` it always does.
+  brolga: A fetch may skip transaction markers instead of acquiring them.
   kafka: It acquires them, and the client skips them.
   reason: No acknowledgement is needed for them.
   patterns:
