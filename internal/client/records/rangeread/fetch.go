@@ -112,8 +112,9 @@ type Cursor struct {
 
 // Response is the outcome of Fetch. Its records have yet to be decoded.
 type Response struct {
-	parts    map[partitionKey]*kmsg.FetchResponseTopicPartition // nil if the request has failed
-	withheld error                                              // why records that should exist are missing, such as the failure of the request
+	parts map[partitionKey]*kmsg.FetchResponseTopicPartition // nil if the request has failed
+	// withheld says why records that should exist are missing, such as the failure of the request.
+	withheld error
 }
 
 // partitionKey identifies a partition in a response, which has either the name or the ID of its topic (KIP-516).
