@@ -9,13 +9,12 @@ language() {
   local first=
   case ${1##*/} in
     *.sh | *.bash) echo shell ;;
-    *.py) echo python ;;
-    *.*) ;;
+    *.py | *.pyi) echo python ;;
     *)
       read -r -n 100 first <"$1" || true # the file may lack a final newline
       case $first in
         '#!'*python*) echo python ;;
-        '#!'*[/\ ]sh* | '#!'*bash*) echo shell ;;
+        '#!'*[/\ ]sh* | '#!'*[bd]ash*) echo shell ;;
       esac
       ;;
   esac
@@ -27,11 +26,9 @@ is_test() { [[ /$1 =~ ^/test/|/testdata/|/(test_[^/]*|[^/]*_test|conftest)\.py$ 
 failed=0
 check() { "$@" || failed=1; }
 
-files=$(git -c core.quotePath=false ls-files --cached --others --exclude-standard | grep -E '(^|/)[^./]+$|\.(sh|bash|py)$')
+files=$(git -c core.quotePath=false ls-files --cached --others --exclude-standard | grep -vxFf tools/lint/exempt.txt)
 while IFS= read -r file; do
-  if [ ! -f "$file" ] || grep -qxF -- "$file" tools/lint/exempt.txt; then
-    continue
-  fi
+  [ -f "$file" ] || continue
   case $(language "$file") in
     shell) check bin/tools/shellcheck/bin/shellcheck --external-sources -- "$file" ;;
     python)
