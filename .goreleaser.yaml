@@ -1,4 +1,4 @@
-# `make dist` builds a snapshot without the image. The release workflow builds and publishes everything; see docs/releasing.md.
+# `make dist` builds a snapshot without the image. The release workflow builds and publishes everything; see RELEASING.md.
 version: 2
 project_name: brolga
 

@@ -33,7 +33,7 @@ updates:
       - { dependency-name: github.com/rhysd/actionlint, dependency-type: all }
       - { dependency-name: github.com/golangci/golangci-lint/v2, dependency-type: all }
 
-  # These are grouped because a maintainer has to rebuild the committed assets for each pull request; see docs/releasing.md.
+  # These are grouped because a maintainer has to rebuild the committed assets for each pull request; see RELEASING.md.
   - package-ecosystem: npm
     directory: /internal/service/console/ui
     schedule: { interval: monthly }

@@ -169,7 +169,7 @@ var normalizers = []struct {
 	{regexp.MustCompile(`(?m)^Bootstrap metadata: .*\n`), ""},
 	{regexp.MustCompile(`(?m)^[A-Za-z0-9_-]{22}$`), "<uuid>"},
 	{regexp.MustCompile(`Cluster ID: [A-Za-z0-9_-]{22}`), "Cluster ID: <uuid>"},
-	// These columns are printed only if one of them is non-empty; see docs/decisions.
+	// These columns are printed only if one of them is non-empty.
 	{regexp.MustCompile(`(?m)\tElr: \tLastKnownElr: $`), ""},
 	// Warnings that the Java consumers log about their own state.
 	{

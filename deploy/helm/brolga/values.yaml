@@ -81,7 +81,7 @@ users: []
 provisioning:
   # Also change existing topics and quotas to match these values. The Job fails if a change could discard records.
   updateExisting: false
-  # Roles, further ACLs and quotas to create, in the format of brolga apply (docs/reference/apply.md).
+  # Roles, further ACLs and quotas to create, in the format of brolga apply (docs/use/apply.md).
   roles: []
   acls: []
   quotas: []

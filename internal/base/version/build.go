@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Source is the semantic version of this source tree. It ends in -dev between releases; see docs/releasing.md.
+// Source is the semantic version of this source tree. It ends in -dev between releases; see RELEASING.md.
 // scripts/version.sh reads this line.
 const Source = "0.1.0"
 

@@ -7,7 +7,7 @@ import (
 )
 
 // offsetBytes is the size of the metadata offset that follows a response to a brolga broker. The broker waits until it
-// has applied the metadata up to that offset, so that the client can immediately use the result (docs/decisions/0001).
+// has applied the metadata up to that offset, so that the client can immediately use the result (see DESIGN.md).
 const offsetBytes = 8
 
 func appendOffset(respData []byte, endOffset int64) []byte {

@@ -34,7 +34,7 @@ func TestEveryKey(t *testing.T) {
 		case tested && noEffect:
 			t.Errorf("%s has a test of its effect, but internal/model/config/no_effect.go says that it has none", d.Name)
 		case !tested && !noEffect:
-			t.Errorf("%s has no test: see docs/contributing/configuration-key.md", d.Name)
+			t.Errorf("%s has no test: see internal/RECIPES.md", d.Name)
 		}
 	}
 	for key, checks := range checks {

@@ -15,7 +15,7 @@ import (
 )
 
 // hardStateName is the name of the file that holds a voter's durable state. It replaces Kafka's quorum-state file; see
-// docs/reference/format/quorum.md for the format.
+// internal/broker/quorum/FORMAT.md for the format.
 const hardStateName = "raft-state"
 
 const (

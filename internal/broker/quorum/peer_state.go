@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// The types in this file are sent in tagged fields of RaftMessages (docs/reference/format/quorum.md). Later releases may append
+// The types in this file are sent in tagged fields of RaftMessages (internal/broker/quorum/FORMAT.md). Later releases may append
 // fields to each encoding, so the decoders ignore trailing bytes.
 
 // Envelope accompanies raft messages.

@@ -32,7 +32,7 @@ func (f *fetcher) protectCommitted(followed *followedPartition, to int64) error 
 		return p.report(err)
 	}
 
-	f.set.log.Info("Copied the records that will be truncated to the partition directory; see docs/operate/corruption.md",
+	f.set.log.Info("Copied the records that will be truncated to the partition directory; see docs/operate/recovery.md",
 		"topic", p.topic.Name, "partition", p.number, "offset", to)
 	return nil
 }

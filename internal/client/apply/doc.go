@@ -1,6 +1,6 @@
 // Package apply manages the topics, groups, configs, users, roles, ACLs, quotas and schemas of a cluster from YAML files. It
 // implements `brolga apply`, `diff` and `export`, and seeds containers, test brokers and the Helm chart's clusters. It is
-// a Kafka protocol client, so everything except roles also works with Apache Kafka. docs/reference/apply.md describes the file.
+// a Kafka protocol client, so everything except roles also works with Apache Kafka. docs/use/apply.md describes the file.
 //
 // A Loader validates a file without a cluster. NewPlan compares it with a cluster, which validates the changes without
 // making them, and Plan.Execute makes them. Each kind of resource has a source file with its parser, planner and exporter.

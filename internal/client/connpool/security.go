@@ -45,7 +45,7 @@ func (o Options) security() (settings clientsecurity.Settings, err error) {
 		return VisitorSecurity(o.Properties)
 	}
 	if keys := unknownKeys(o.Properties, config.ClientSecurityKeys); len(keys) > 0 {
-		return settings, fmt.Errorf("Unsupported property %s for cluster %s: see docs/reference/client-properties.md", keys[0], o.Name)
+		return settings, fmt.Errorf("Unsupported property %s for cluster %s: see docs/use/cli-connect.md", keys[0], o.Name)
 	}
 
 	if settings, err = clientsecurity.Translate(o.Properties, clientsecurity.OperatorHost()); err != nil {

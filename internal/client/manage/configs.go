@@ -117,7 +117,7 @@ func CheckConfigChange(change ConfigChange) error {
 }
 
 // SearchConfigPrefix equals metadata.SearchKeyPrefix. A node's console submits each search as a cluster-wide broker config with this
-// prefix, which the controller stores in a private resource (see docs/decisions). No API returns the values, so each node reads
+// prefix, which the controller stores in a private resource (see the console's DESIGN.md). No API returns the values, so each node reads
 // them from its own copy of the metadata.
 const SearchConfigPrefix = "console.saved.search."
 

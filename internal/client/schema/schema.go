@@ -311,7 +311,7 @@ func (s *Schema) DecodeChecked(payload []byte, message []int) (_ []byte, err err
 	return s.format.(*protobuf.Schema).DecodeChecked(payload, message, true, true)
 }
 
-// Rows returns a new decoder that converts payloads to the rows of a table, with the types in docs/reference/tables.md. It fails
+// Rows returns a new decoder that converts payloads to the rows of a table, with the types in docs/reference/table-types.md. It fails
 // if the schema needs more than column.MaxColumns columns. A row has at most MaxValues values and MaxRecordSize bytes, and stays
 // valid when the decoder is used again.
 func (s *Schema) Rows(message []int) (_ *column.Decoder, err error) {

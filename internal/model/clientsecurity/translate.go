@@ -1,5 +1,5 @@
 // Package clientsecurity translates the security properties of Kafka's Java clients into TLS and SASL settings. The commands, the
-// services and mirrors all use it, so they accept the same files and report the same errors. docs/reference/client-properties.md
+// services and mirrors all use it, so they accept the same files and report the same errors. docs/use/cli-connect.md
 // describes the properties, and config.ClientSecurityKeys lists them.
 //
 // Translate makes no request and resolves no ${…} reference. It uses files, environment variables and cloud credentials only through
@@ -119,7 +119,7 @@ func checkClasses(p properties, keys ...string) error {
 		case class == "", class == iamHandler, class == iamBearerHandler, strings.HasPrefix(class, "org.apache.kafka.common.security."):
 		default:
 			return fmt.Errorf("%s=%s is not supported, because Java classes cannot be loaded: remove it, and use Kafka's own properties "+
-				"(see docs/reference/client-properties.md)", key, class)
+				"(see docs/use/cli-connect.md)", key, class)
 		}
 	}
 	return nil

@@ -39,8 +39,9 @@ const referenceHead = `# Configuration reference
 
 <!-- Generated from internal/model/config by: make test PKG=internal/model/config RUN=TestReference ARGS=-update -->
 
-Keys, defaults and limits match Apache Kafka's; keys specific to brolga are marked. See
-[configuration](../operate/configuration.md) for how to set them.
+The keys are Apache Kafka's, unless they are marked as specific to brolga. The defaults are brolga's. A few differ from Kafka's, notably
+those of ` + "`broker.session.timeout.ms`" + ` and ` + "`default.replication.factor`" + `.
+[Configuration](../operate/configuration.md) explains how to set them.
 
 The **Update** column shows how to change a key: *restart* requires a restart, *broker* can be set per broker,
 *listener* can be set per broker with the prefix ` + "`listener.name.<listener>.`" + ` of a listener with TLS,
@@ -90,10 +91,13 @@ func reference() string {
 }
 
 func defaultOf(d config.Def) string {
-	if effective := regexp.MustCompile(`; (\d+) if not set`).FindStringSubmatch(d.Doc); effective != nil {
-		return "`" + effective[1] + "`"
+	// A definition has Kafka's default, which DescribeConfigs reports. Its description says what brolga uses instead.
+	if effective := regexp.MustCompile(`; (\d+) if not set|brolga uses (\d+)`).FindStringSubmatch(d.Doc); effective != nil {
+		return "`" + effective[1] + effective[2] + "`"
 	}
 	switch {
+	case !d.Null && regexp.MustCompile(`If no node sets it|The default is half|If not set,|-1 or not set`).MatchString(d.Doc):
+		return "automatic"
 	case d.Required:
 		return "required"
 	case d.Null:

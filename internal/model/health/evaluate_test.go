@@ -390,7 +390,7 @@ func TestEveryFindingHasAlertRuleAndDocumentation(t *testing.T) {
 			severity = Warning
 		}
 		if severity == Notice {
-			if !regexp.MustCompile(fmt.Sprintf("(?m)^\\| `%s` \\| notice \\|", name)).MatchString(docs) {
+			if !regexp.MustCompile(fmt.Sprintf("(?ms)^\\| Notice \\|.*^\\| `%s` \\|", name)).MatchString(docs) {
 				t.Errorf("metrics.md has no row for %s", name)
 			}
 			continue

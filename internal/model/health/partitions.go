@@ -109,7 +109,7 @@ func (f *Finding) blameThrottles(facts []BrokerFact) {
 	}
 
 	remedy := "A throttled replica catches up only if the throttle is above the rate of writes. " +
-		"To raise it, see docs/operate/throttles.md. During a reassignment, you can also change it on the console's Brokers page."
+		"To raise it, see docs/operate/balancing.md. During a reassignment, you can also change it on the console's Brokers page."
 	if len(unexplained) > 0 {
 		remedy = f.Remedy + " " + remedy
 	}

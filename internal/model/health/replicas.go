@@ -23,7 +23,7 @@ func (e *evaluation) checkReplicas(reported []ReplicaProblem) {
 			Name:    CoordinatorFailed,
 			Summary: "a coordinator has failed to load on ",
 			Remedy: "The broker retries, and hands over to an intact replica if there is one. " +
-				"If this persists, see docs/operate/corruption.md.",
+				"If this persists, see docs/operate/recovery.md.",
 		},
 		{
 			Name:    ReplicaCorrupt,
@@ -40,7 +40,7 @@ func (e *evaluation) checkReplicas(reported []ReplicaProblem) {
 		{
 			Name:    LostRecords,
 			Summary: "copies of removed records are kept on ",
-			Remedy:  "Read the .lost files as described in docs/operate/corruption.md, produce what you need again, and delete them.",
+			Remedy:  "Read the .lost files as described in docs/operate/recovery.md, produce what you need again, and delete them.",
 		},
 		{
 			Name:    CompactionStuck,

@@ -14,7 +14,7 @@ const (
 )
 
 // BrolgaVersion is the only feature that is specific to brolga. At level 0, which an import from Apache Kafka leaves, nodes write
-// nothing that Kafka cannot read. A level cannot be lowered. See docs/releasing.md for adding one.
+// nothing that Kafka cannot read. A level cannot be lowered. See RELEASING.md for adding one.
 const BrolgaVersion = "brolga.version"
 
 // The levels of BrolgaVersion above 0.

@@ -23,7 +23,7 @@ const (
 // SchemaContext is a namespace of schema IDs: a context of the registry that is stored in a topic.
 type SchemaContext struct{ Topic, Name string }
 
-// SchemaCounter holds the reserved IDs of a SchemaContext. See docs/decisions/0008-schema-registry-fencing.md.
+// SchemaCounter holds the reserved IDs of a SchemaContext. See internal/service/registry/DESIGN.md.
 type SchemaCounter struct {
 	// Highest is the highest reserved ID.
 	Highest int32

@@ -13,7 +13,7 @@ import (
 )
 
 // TestClientReleases runs earlier releases against a broker with its defaults, and then with the subscription from
-// docs/operate/client-metrics.md, of which a consumer has no metrics.
+// docs/operate/monitoring.md, of which a consumer has no metrics.
 func TestClientReleases(t *testing.T) {
 	harness.FullOnly(t)
 	t.Parallel()

@@ -4,12 +4,12 @@
 
 - name: failure-detection
   section: Clusters
-  brolga: Failed brokers are [detected sooner](../operate/failover.md#failover-times).
+  brolga: Failed brokers are [detected sooner](../operate/recovery.md#failover-times).
   kafka: They are detected when their session expires.
   reason: Partitions are unavailable for a shorter time.
 - name: durability
   section: Clusters
-  brolga: Records are [on disk](../operate/failover.md#power-failures) before `acks=all` is acknowledged or consumers see them. `log.durability=os` restores Kafka's behavior.
+  brolga: Records are [on disk](../operate/recovery.md#power-failures) before `acks=all` is acknowledged or consumers see them. `log.durability=os` restores Kafka's behavior.
   kafka: They may be only in the page cache.
   reason: A power failure loses no acknowledged record.
 - name: expired-authority
@@ -24,7 +24,7 @@
   reason: librdkafka never reconnects after an empty list ([issue 5301](https://github.com/confluentinc/librdkafka/issues/5301)).
 - name: isolated-broker
   section: Clusters
-  brolga: A broker that loses contact with the controller quorum [serves only the partitions whose followers keep fetching](../operate/failover.md#controller-failures), and `acks=1` waits for replication.
+  brolga: A broker that loses contact with the controller quorum [serves only the partitions whose followers keep fetching](../operate/recovery.md#controller-failures), and `acks=1` waits for replication.
   kafka: It serves all its partitions as before.
   reason: Another broker may already lead its partitions.
 - name: request-limits
@@ -41,12 +41,12 @@
   reason: A small batch must not be able to use much memory or CPU time.
 - name: quotas
   section: Clusters
-  brolga: Quotas throttle at an even rate, and [differ in other details](quotas.md#differences-from-kafka).
+  brolga: Quotas throttle at an even rate, and [differ in other details](../../internal/model/quota/DESIGN.md#differences-from-kafka).
   kafka: A throttled client runs in bursts.
   reason: Latency is steadier, and large batches are still delivered.
 - name: tiered-storage
   section: Clusters
-  brolga: Tiered storage has [its own format and rules](tiered-storage.md#differences-from-kafka).
+  brolga: Tiered storage has [its own format and rules](../../internal/storage/remote/DESIGN.md#differences-from-kafka).
   kafka: A plug-in defines the format.
   reason: It is built in.
 - name: backup
@@ -74,8 +74,8 @@
 - name: client-metrics
   section: Clusters
   brolga: >-
-    The APIs of [client metrics](../operate/client-metrics.md) are advertised while a subscription exists, and clients are
-    [not asked to compress them](../operate/client-metrics.md#effects-on-clients).
+    The APIs of [client metrics](../operate/monitoring.md#client-metrics) are advertised while a subscription exists, and clients are
+    [not asked to compress them](../operate/monitoring.md#client-metrics).
   kafka: They are advertised if a plug-in is installed.
   reason: No plug-in is needed.
 - name: client-certificates
@@ -92,13 +92,13 @@
 
 - name: delegation-tokens
   section: Clusters
-  brolga: Delegation tokens have [limits and stricter expiry](security.md#differences-from-kafka).
+  brolga: Delegation tokens have [limits and stricter expiry](../../internal/model/auth/DESIGN.md#delegation-tokens).
   kafka: Their number is unlimited.
   reason: An expired token must not keep a connection open.
 
 - name: deleted-users
   section: Clusters
-  brolga: Deleting a user's last SCRAM credential [closes its connections and removes its delegation tokens](security.md#deleting-a-user).
+  brolga: Deleting a user's last SCRAM credential [closes its connections and removes its delegation tokens](../../internal/model/auth/DESIGN.md#deleting-a-user).
   kafka: The connections stay open, and the tokens stay valid.
   reason: A deleted user must lose access.
 - name: dynamic-security-configs

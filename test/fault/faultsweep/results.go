@@ -48,7 +48,7 @@ func (r *Results) Add(group string, o Outcome) {
 	r.groups[group][o]++
 }
 
-// String formats the counts as in docs/reference/file-faults.md.
+// String formats the counts as in test/README.md.
 func (r *Results) String() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -123,7 +123,7 @@ func TestEveryPageIsListed(t *testing.T) {
 		if !strings.Contains(navigation, " "+page+"\n") {
 			t.Errorf("tools/site/mkdocs.yml does not list %s", page)
 		}
-		if page != "README.md" && !strings.Contains(index, "("+page+")") && !strings.Contains(index, "("+path.Dir(page)+")") {
+		if page != "README.md" && !strings.Contains(index, "("+page+")") {
 			t.Errorf("docs/README.md does not list %s", page)
 		}
 	}

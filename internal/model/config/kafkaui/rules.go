@@ -97,7 +97,7 @@ func (s Settings) rules() []rule {
 		{match: cluster + `\w+=(PLAINTEXT$|` + off + `)|` + cluster + `\w*PROPERTIES(\w+(MS|SECONDS|MANAGERALGORITHM)=|SASLOAUTHBEARERJWKS)`,
 			ignore: "the console has no such setting"},
 		{match: cluster + `\w*(SSL|SASL|SECUR|AUTH|READONLY)`,
-			reject: "the console has no such security setting. See docs/reference/console.md for those that it has"},
+			reject: "the console has no such security setting. See docs/reference/image-variables.md for those that it has"},
 
 		// The console's own variables.
 		{match: `KAFKACONSOLE(LISTENER|ALLOWEDHOSTS|ALLOWANONYMOUS|READONLY|USERSFILE|CONNECTURLS|PROTOBUFTYPES|SCHEMAREGISTRYURL)=`},

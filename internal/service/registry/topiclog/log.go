@@ -5,7 +5,7 @@
 //
 // A write is based on everything before it: its producer ID and epoch are derived from the offset up to which the writer
 // has read, so the partition leader accepts one write per offset and fences all others. See
-// docs/decisions/0008-schema-registry-fencing.md. Nothing is written to a topic that this package did not create, or
+// internal/service/registry/DESIGN.md. Nothing is written to a topic that this package did not create, or
 // that another program has written to, until TakeOver. On a brolga cluster, a schema ID is reserved in the cluster metadata
 // before it is written.
 //

@@ -1,5 +1,5 @@
 // Package catalog reads and writes the descriptors of backups, and lists, verifies and copies the backups in an object store. It
-// needs no running cluster. docs/reference/format/remote-log.md describes the objects.
+// needs no running cluster. internal/storage/remote/FORMAT.md describes the objects.
 package catalog
 
 import (

@@ -3,7 +3,7 @@
 // A remote log is a sequence of immutable segments, listed by a manifest. The cluster metadata holds a pointer to each
 // partition's manifest, and a Log is the view of one pointer. This package neither commits pointers nor deletes data
 // objects: Upload and WithStart return the pointer to propose, and package gc deletes what no pointer reaches.
-// docs/reference/format/remote-log.md describes the objects.
+// internal/storage/remote/FORMAT.md describes the objects.
 //
 // # Invariants
 //

@@ -58,7 +58,7 @@ export function Roles() {
                 search ? (
                   "No matching roles."
                 ) : (
-                  <Empty title="No roles" guide="operate/roles">
+                  <Empty title="No roles" guide="operate/security">
                     A role gives its ACLs to all of its members. Adding the first member creates a role.
                   </Empty>
                 )

@@ -52,7 +52,7 @@ export default function FlowGraph({ flow, search }: { flow: DataFlow; search: st
       {selected && <Selection node={selected} hrefOf={hrefOf} />}
       <p className={css.legend}>
         Arrows show records per second. The graph needs client IDs: it recognizes an application by the <code>client.id</code> of its
-        producers and consumers. <Link href={to.cluster(id, "docs/reference/console#data-flow")}>How clients are grouped</Link>
+        producers and consumers. <Link href={to.cluster(id, "docs/use/console#data-flow")}>How clients are grouped</Link>
       </p>
     </>
   );

@@ -28,7 +28,7 @@ export function LabTopic() {
   if (!all) return <div role="status">Loading…</div>;
   if (!shown) {
     return (
-      <Empty title="No replicated topics" guide="operate/failover">
+      <Empty title="No replicated topics" guide="operate/recovery">
         <p>Failover requires a topic with more than one replica.</p>
         <Link className="btn primary" href={`${to.cluster(id, "topics")}?create=1`}>
           Create a topic with replication factor 3

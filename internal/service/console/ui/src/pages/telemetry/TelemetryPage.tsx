@@ -58,7 +58,7 @@ export default function TelemetryPage() {
                 onRow={setSelected}
                 minWidth={960}
                 empty={
-                  <Empty title="No client metrics" guide="operate/client-metrics">
+                  <Empty title="No client metrics" guide="operate/monitoring">
                     {emptyText(telemetry, search)}
                   </Empty>
                 }

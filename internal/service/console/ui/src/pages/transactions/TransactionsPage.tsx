@@ -82,7 +82,7 @@ export default function TransactionsPage() {
       )}
       {live.data?.problem && <Note level="warning">{live.data.problem}</Note>}
       {live.data?.total === 0 ? (
-        <Empty title={filter.all ? "No transactional IDs" : "No open transactions"} guide="explanation/guarantees">
+        <Empty title={filter.all ? "No transactional IDs" : "No open transactions"} guide="use/transactions">
           <p>
             A transaction writes to several partitions atomically. Consumers with <code>isolation.level=read_committed</code> receive all of
             its records or none, and cannot read past it while it is open. Transactional IDs that you may not describe are hidden.
