@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// readAheadBytes limits a fetch for one record, unless its batch is larger.
+	// readAheadBytes limits a fetch that continues an earlier one, unless its first batch is larger.
 	readAheadBytes = 64 << 10
 	// maxCachedBytes is the memory above which a redrive empties its cache before the next fetch.
 	maxCachedBytes = 32 << 20
@@ -34,7 +34,10 @@ func (j *redriveJob) read(topic *clusterinfo.Topic, partition int32, offset int6
 
 	// A reader decodes four times the given size, so the cache has room for a fetch from each partition, whose letters may alternate.
 	reader := j.plan.rw.Reader(topic, int32(topic.PartitionMemory()/8))
-	reader.MaxBytes = readAheadBytes
+	reader.MaxBytes = 1 // one batch, because scattered letters would not use the following ones
+	if j.cache[recordPosition{topic.Name, partition, offset - 1}] != nil {
+		reader.MaxBytes = readAheadBytes
+	}
 	found, err := readFrom(j.ctx, reader, topic, partition, offset)
 	if err != nil {
 		return nil, err

@@ -200,6 +200,56 @@ func TestRedriveDoesNotFetchForEachRecord(t *testing.T) {
 	}
 }
 
+func TestRedriveReadsAheadOnlyForConsecutiveRecords(t *testing.T) {
+	t.Parallel()
+	const stored = 40
+	for name, test := range map[string]struct{ step, oneBatch, readAhead int32 }{
+		"consecutive": {step: 1, oneBatch: 1, readAhead: 1},
+		"scattered":   {step: 10, oneBatch: 4},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t)
+			orders := f.topic("orders", 1)
+			f.topic("orders-dlq", 1)
+			producer := f.client(kgo.DefaultProduceTopic("orders"), kgo.ProducerLinger(0))
+			for range stored {
+				f.check(producer.ProduceSync(t.Context(), kgo.StringRecord("a job in its own batch")).FirstErr())
+			}
+			var letters []*kgo.Record
+			for offset := int32(0); offset < stored; offset += test.step {
+				letters = append(letters, &kgo.Record{Headers: []kgo.RecordHeader{
+					{Key: "__dlq.errors.topic", Value: []byte("orders")}, {Key: "__dlq.errors.partition", Value: []byte("0")},
+					{Key: "__dlq.errors.offset", Value: fmt.Append(nil, offset)},
+				}})
+			}
+			f.write("orders-dlq", letters...)
+
+			var oneBatch, readAhead atomic.Int32
+			f.fake.ControlKey(kmsg.Fetch.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+				for _, topic := range req.(*kmsg.FetchRequest).Topics {
+					switch {
+					case topic.TopicID != orders.ID:
+					case topic.Partitions[0].PartitionMaxBytes == 1:
+						oneBatch.Add(1)
+					default:
+						readAhead.Add(1)
+					}
+				}
+				return nil, nil, false
+			})
+			if end := f.redrive(records.Redrive{}); int(end.Sent) != len(letters) {
+				t.Errorf("sent %d records, want %d", end.Sent, len(letters))
+			}
+			if got := oneBatch.Load(); got != test.oneBatch {
+				t.Errorf("got %d fetches of one batch, want %d", got, test.oneBatch)
+			}
+			if got := readAhead.Load(); got != test.readAhead {
+				t.Errorf("got %d fetches that read ahead, want %d", got, test.readAhead)
+			}
+		})
+	}
+}
+
 func TestChosenLettersAreRedrivenInTheirOrder(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
