@@ -174,14 +174,14 @@ func (a *Account) Retain(n int64) bool {
 	return !a.retainsFullHeap() && a.retain(n, optionalMargin)
 }
 
-// RetainSpare is Retain for memory that only widens a window. It stops at a third of the memory instead of half, so that the user can
+// RetainSpare is Retain for memory that the user can do without. It stops at 1/divisor of the memory instead of half, so that the user can
 // still open sessions.
-func (a *Account) RetainSpare(n int64) bool {
+func (a *Account) RetainSpare(n, divisor int64) bool {
 	if a == nil {
 		return true
 	}
 	left := a.room(a.overloadsHeap())
-	return left.forRetained+left.ownRequests-n >= 2*(a.retained.Load()+n) && a.Retain(n)
+	return left.forRetained+left.ownRequests-n >= (divisor-1)*(a.retained.Load()+n) && a.Retain(n)
 }
 
 // retain charges n bytes for a connection or a session, and reports whether they fit.

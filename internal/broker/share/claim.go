@@ -181,7 +181,8 @@ func (p *partition) unclaimLocked(w *waiter, more bool) {
 // locatedBatch is a batch and its byte range within the claimed records.
 type locatedBatch struct {
 	batchSpan
-	from, to int
+	from, to   int
+	compressed bool
 }
 
 // minOrderedRound is the least number of records whose headers take reads at a time in an ordered group, where most may be blocked.
@@ -199,6 +200,7 @@ func (f *fetchState) take(claimed *claim) bool {
 		from, to     = -1, 0 // byte range of the batches to send; from is negative until a record is acquired
 		first, last  int64   // their offsets
 		stoppedEarly bool    // at a batch that had no available records
+		smallPart    = 0.25  // the largest part of those offsets for which a group without key order gets sparse batches
 	)
 	ordered := claimed.heads.available > 0 // the setting as of the claim, which an ordered group gets only if a head is available
 	round := f.records
@@ -244,6 +246,9 @@ func (f *fetchState) take(claimed *claim) bool {
 			case taken && from < 0:
 				from, to = span.from, span.to
 				first, last = span.first, span.last
+				if span.compressed { // its records would have to be decompressed and compressed again
+					smallPart = 1.0 / 16
+				}
 			case taken:
 				to, last = span.to, span.last
 			case from >= 0 && !span.skipped && !span.marker && acquisition.copies == nil:
@@ -263,7 +268,7 @@ func (f *fetchState) take(claimed *claim) bool {
 		claimed.records.Cut(from, to)
 		// Sending from the log is cheaper unless it wastes much. An ordered group already has its copies, so it gains from them sooner.
 		part := float64(acquisition.taken) / float64(last-first+1)
-		if !ordered && part <= 0.25 && acquisition.taken <= maxSmallPoll {
+		if !ordered && part <= smallPart && acquisition.taken <= maxSmallPoll {
 			f.copyAcquired(claimed, &acquisition)
 		}
 		if part > 0.75 || !f.thin(&claimed.records, &acquisition) {
@@ -308,7 +313,7 @@ func (r *headerReader) read(records int64) (spans []locatedBatch, err error) {
 			return nil, err
 		}
 
-		spans = append(spans, locatedBatch{batchSpan: r.spanOf(&header), from: r.at, to: end})
+		spans = append(spans, locatedBatch{batchSpan: r.spanOf(&header), from: r.at, to: end, compressed: header.Codec() != batch.None})
 		n += int64(header.LastOffsetDelta) + 1
 		r.at = end
 	}

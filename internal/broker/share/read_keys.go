@@ -23,6 +23,8 @@ const (
 	// partitions leave some for those that come later.
 	maxNodeCopiedBytes = 192 << 20
 	copyShare          = 16
+	// A key index grows only while its user holds less than 1/indexDivisor of the memory for clients.
+	indexDivisor = 3
 	// minKeys is the number of keys that a share partition may have without a charge, so that it advances even if memory is short.
 	minKeys = 4
 )
@@ -51,7 +53,7 @@ func (f *fetchState) readKeys() {
 // index adds the keys of a claim to its partition's index, and releases the claim.
 func (f *fetchState) index(claimed *claim, deadlineMs int64) {
 	reader := claimed.keys
-	finish := reader.begin(f, claimed.from)
+	finish := reader.begin(f, claimed.from, indexDivisor)
 	reader.read(claimed, deadlineMs)
 	claimed.records.Release()
 
@@ -103,15 +105,15 @@ func (x *keyIndex) newReader(locks int64) *keyReader {
 	return &keyReader{index: x, seed: x.seed, known: known, room: 2*int(locks) - known, copyRoom: max(copyLimit-x.copied, 0)}
 }
 
-// begin reserves memory for reading from an offset. finish releases what no entry has taken over.
-func (k *keyReader) begin(f *fetchState, from int64) (finish func()) {
+// begin reserves memory for reading from an offset, as RetainSpare allows for divisor. finish releases what no entry has taken over.
+func (k *keyReader) begin(f *fetchState, from, divisor int64) (finish func()) {
 	k.fetch, k.next = f, from
 	// Concurrent readers may all have counted on the same free bytes.
 	copyRoom := int64(k.copyRoom)
 	if f.leader.copiedBytes.Add(copyRoom) > maxNodeCopiedBytes {
 		k.copyRoom = 0
 	}
-	k.reserve(f.meter.Account())
+	k.reserve(f.meter.Account(), divisor)
 
 	return func() {
 		k.account.Release(k.reserved)
@@ -121,9 +123,9 @@ func (k *keyReader) begin(f *fetchState, from int64) (finish func()) {
 
 // reserve charges the most that the reader may keep. If that does not fit, the reader does without copies, then with fewer keys, and
 // finally with minKeys. Since the first step asks for everything at once, copies leave room for keys.
-func (k *keyReader) reserve(account *memory.Account) {
+func (k *keyReader) reserve(account *memory.Account, divisor int64) {
 	for k.room > 0 {
-		if size := int64(k.room*keyEntryBytes + k.copyRoom); account.RetainSpare(size) {
+		if size := int64(k.room*keyEntryBytes + k.copyRoom); account.RetainSpare(size, divisor) {
 			k.account, k.reserved = account, size
 			return
 		}

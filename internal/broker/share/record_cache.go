@@ -10,8 +10,14 @@ import (
 // batch over enough records, and decoding and compressing them again would slow down the broker.
 const maxSmallPoll = 64
 
+// Nothing evicts a cache for a key index, which needs its memory more, so caches stop at a quarter of each of its limits.
+const (
+	cacheDivisor       = 4 * indexDivisor
+	maxNodeCachedBytes = maxNodeCopiedBytes / 4
+)
+
 // recordCache has copies of the records that follow the latest small poll of a group without key order, so that their batch is decoded
-// only once. It uses the entries and the memory limits of a keyIndex, but not its keys.
+// only once. It uses the entries and the memory accounting of a keyIndex, but not its keys.
 type recordCache struct {
 	keyIndex
 	first     int64  // the offsets from first up to next have been read
@@ -34,8 +40,12 @@ func (f *fetchState) copyAcquired(claimed *claim, acquisition *acquirer) {
 
 	cache := &p.cache
 	first, last := acquired[0].First, acquired[len(acquired)-1].Last
-	if first < cache.first || last >= cache.next || cache.principal != f.meter.Owner().Principal {
+	if first < cache.first || last >= cache.next {
 		f.fillCacheLocked(claimed, first)
+	}
+	// Users do not share copies, and replacing another's would decode the batch again whenever they take turns.
+	if cache.principal != f.meter.Owner().Principal {
+		return
 	}
 
 	for _, r := range acquired {
@@ -54,11 +64,14 @@ func (f *fetchState) fillCacheLocked(claimed *claim, first int64) {
 	p := claimed.partition
 	cache := &p.cache
 	cache.reset()
+	if f.leader.copiedBytes.Load() > maxNodeCachedBytes {
+		return
+	}
 	cache.seed, cache.nodeCopied = maphash.MakeSeed(), &f.leader.copiedBytes
 
 	reader := cache.newReader(f.config.Locks)
 	reader.copyRoom = min(reader.copyRoom, batch.OrdinaryOutput)
-	finish := reader.begin(f, first)
+	finish := reader.begin(f, first, cacheDivisor)
 	defer finish()
 	if reader.copyRoom == 0 || f.meter.Scarce() { // the member holds locks, so it should not wait for memory
 		return

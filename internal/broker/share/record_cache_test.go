@@ -65,14 +65,20 @@ func TestSmallPollSpansBatches(t *testing.T) {
 
 func TestLargePollsAreSentFromTheLog(t *testing.T) {
 	t.Parallel()
-	for name, test := range map[string]struct{ stored, polled int }{
-		"half of a batch": {10, 5},
-		"many records":    {1000, maxSmallPoll + 1},
+	for name, test := range map[string]struct {
+		stored, polled int
+		codec          batch.Codec
+	}{
+		"half of a batch":               {10, 5, batch.None},
+		"many records":                  {1000, maxSmallPoll + 1, batch.None},
+		"a fifth of a compressed batch": {250, 50, batch.Zstd},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withLeader(t, func(w *leaderEnv) {
 				uses := w.countCodecUses()
-				w.produce(test.stored)
+				o := batch.NoProducer()
+				o.Codec = test.codec
+				w.appendBatch(keyed(o, strings.Repeat("a", test.stored)))
 				if sent := w.worker("a", int32(test.polled)).sent(); len(sent) != test.stored {
 					t.Errorf("%d records were sent, want %d", len(sent), test.stored)
 				}
@@ -127,15 +133,55 @@ func TestCachedRecordsServeOnlyOnePrincipal(t *testing.T) {
 		uses := w.countCodecUses()
 		accounts := memory.New(memory.Limits{})
 		w.produce(10)
-		for _, name := range []string{"alice", "bob"} {
-			c := w.worker(name, 1)
-			c.meter = accounts.Open(memory.Owner{Principal: name}, nil)
-			c.sent()
+		alice, bob := w.worker("alice", 1), w.worker("bob", 1)
+		alice.meter = accounts.Open(memory.Owner{Principal: "alice"}, nil)
+		bob.meter = accounts.Open(memory.Owner{Principal: "bob"}, nil)
+
+		const rounds = 3
+		for range rounds {
+			if sent := alice.sent(); len(sent) != 1 {
+				t.Errorf("the cache's principal received %d records, want 1", len(sent))
+			}
+			if sent := bob.sent(); len(sent) != 10 {
+				t.Errorf("another principal received %d records, want the whole batch", len(sent))
+			}
 		}
-		if decoded := *uses - 2; decoded != 2 {
-			t.Errorf("the batch was decoded %d times, want once for each principal", decoded)
+		if decoded := *uses - rounds; decoded != 1 {
+			t.Errorf("the batch was decoded %d times, want once", decoded)
 		}
 	})
+}
+
+func TestCachedRecordsLeaveMemoryForKeyOrder(t *testing.T) {
+	t.Parallel()
+	const total = 120 << 20
+	for name, test := range map[string]struct {
+		userHolds, nodeHolds int64
+		ordered              bool
+		sent                 int
+	}{
+		"plenty":                     {sent: 1},
+		"the user's part is used":    {userHolds: total / 12, sent: 10},
+		"the node's part is used":    {nodeHolds: maxNodeCopiedBytes / 3, sent: 10},
+		"key order has larger parts": {userHolds: total / 12, nodeHolds: maxNodeCopiedBytes / 3, ordered: true, sent: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withLeader(t, func(w *leaderEnv) {
+				w.setOrdered(test.ordered)
+				w.produceKeys("aaaaaaaaaa")
+				a := w.worker("a", 1)
+				a.meter = memory.New(memory.Limits{Total: func() int64 { return total }}).Open(memory.Owner{}, nil)
+				if !a.meter.Account().Retain(test.userHolds) {
+					t.Fatal("the user's memory was refused")
+				}
+				w.l.copiedBytes.Add(test.nodeHolds)
+
+				if sent := a.sent(); len(sent) != test.sent {
+					t.Errorf("%d records were sent, want %d", len(sent), test.sent)
+				}
+			})
+		})
+	}
 }
 
 func TestCachedRecordsCountTowardTheLimitOfTheNode(t *testing.T) {
