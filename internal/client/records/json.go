@@ -100,10 +100,14 @@ func (h *JSONHeaders) UnmarshalJSONFrom(decoder *jsontext.Decoder) error {
 		return errHeaders
 	}
 
+	hasObjects := decoder.PeekKind() == '{'
+	if hasObjects {
+		*h = nil // if the field is repeated, the last list counts
+	}
 	for decoder.PeekKind() != ']' && decoder.PeekKind() != '}' {
 		var header JSONHeader
 		parts := []any{&header}
-		if decoder.PeekKind() != '{' { // both a map and kcat's list have alternating names and values
+		if !hasObjects { // both a map and kcat's list have alternating names and values
 			parts = []any{&header.Name, &header.Value}
 		}
 		for _, part := range parts {

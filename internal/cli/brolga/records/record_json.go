@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	jsonv2 "github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -88,7 +89,7 @@ var recordOptions = jsonv2.JoinOptions(json.DefaultOptionsV1(), jsonv2.RejectUnk
 // fromJSON parses a line.
 func fromJSON(line []byte) (*parsedRecord, error) {
 	var parsed records.JSONRecord[json.RawMessage]
-	switch err := jsonv2.Unmarshal(line, &parsed, recordOptions); {
+	switch err := jsonv2.Unmarshal(bytes.TrimRightFunc(line, unicode.IsSpace), &parsed, recordOptions); {
 	case err != nil:
 		if _, err := detectInput(line, false); errors.Is(err, errArray) || errors.Is(err, errOldExport) {
 			return nil, err

@@ -19,7 +19,8 @@ var invalidRecords = []string{
 	`{"value":"v","headers":[{"value":"v"}]}`, `{"value":"8","valueOriginal":{"base64":"AAAABw==","textCrc":1}}`,
 	`{"value":"\ud83d"}`, `[1]`, `{"value":"v","partition":"1"}`, `{"value":"v","headers":"h"}`, `{"value":"v","headers":{"h":1}}`,
 	`{"value":"v","headers":["h"]}`, `{"value":"v","headers":[{"name":1}]}`, `{"value":"v","headers":[{"name":"h","v":"v"}]}`,
-	`{"value":"v","payload":"w"}`, `{"value":"v","valueOriginal":{"schema":{"id":"x"}}}`,
+	`{"value":"v","payload":"w"}`, `{"value":"v","valueOriginal":{"schema":{"id":"x"}}}`, "\u00a0{\"value\":\"v\"}",
+	`{"value":"v","headers":[{"name":"a","value":"b"},"c","d"]}`, `{"value":"v","headers":["c","d",{"name":"a"}]}`,
 }
 
 // readBack converts a line as produce does for a topic without a schema.
@@ -38,6 +39,9 @@ func TestOtherFormsOfJSONRecords(t *testing.T) {
 	for _, line := range []string{
 		`{"value":"v","partition":1,"timestamp":5,"headers": {"z":"1","a":null,"z":""}}`,
 		`{"topic":"t","partition":1,"offset":9,"tstype":"create","ts":5,"broker":1,"headers":["z","1","a",null,"z",""],"key":null,"payload":"v"}`,
+		`{"value":"v","partition":1,"timestamp":5,"headers":["z","1","a",null,"z",""]}` + "\f\u00a0",
+		`{"value":"v","partition":1,"timestamp":5,"headers":[{"name":"replaced","value":"x"}],` +
+			`"headers":[{"name":"z","value":"1"},{"name":"a"},{"name":"z","value":""}]}`,
 	} {
 		if got, err := readBack([]byte(line)); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: got %+v, %v", line, got, err)
