@@ -78,6 +78,10 @@ func (rw *ReadWriter) follow(ctx context.Context, readers []*Reader, each Record
 			fetching[fetch.leader] = false
 			for _, c := range fetch.cursors {
 				r := readerOf[c.Name]
+				if fetch.response.Throttled() { // the client library delays the next fetch (KIP-219)
+					queue.add(r, c.Partition, c.Offset)
+					continue
+				}
 				next, err := r.deliver(ctx, c, fetch.response.Result(c), each)
 				if err != nil || r.scan.Stopped != "" {
 					return err

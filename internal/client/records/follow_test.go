@@ -107,3 +107,32 @@ func TestFollowingPassesOnEachRecordOnceWhenPartitionsMoveOrAreAdded(t *testing.
 	f.check(err)
 	roundTrip("b", 2, "added")
 }
+
+func TestThrottledFollowerKeepsItsPartitionsInOneFetch(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	const partitions, throttledFetches = 8, 3
+	f.topic("t", partitions)
+	for partition := range int32(partitions) {
+		f.check(f.fake.MoveTopicPartition("t", partition, 0))
+	}
+	f.loadTopics()
+
+	var fetches, partial atomic.Int64
+	f.fake.ControlKey(kmsg.Fetch.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		f.fake.KeepControl()
+		if len(req.(*kmsg.FetchRequest).Topics[0].Partitions) != partitions {
+			partial.Add(1)
+		}
+		resp := req.ResponseKind().(*kmsg.FetchResponse)
+		resp.ThrottleMillis = 1
+		return resp, nil, fetches.Add(1) <= throttledFetches
+	})
+
+	expect := f.follow("t")
+	f.write("t", &kgo.Record{Partition: partitions - 1, Value: []byte("new")})
+	expect("t", "new")
+	if n := partial.Load(); n > 0 {
+		t.Errorf("%d fetches were for only some of the partitions", n)
+	}
+}

@@ -147,6 +147,11 @@ func Fetch(ctx context.Context, broker kmsg.Requestor, wait time.Duration, curso
 	return out
 }
 
+// Throttled reports whether the broker has omitted all partitions because of a quota.
+func (r Response) Throttled() bool {
+	return len(r.parts) == 0 && errors.Is(r.withheld, failure.ErrThrottled)
+}
+
 // Result decodes the records at one of the cursors. Only Read tells ErrDeleted from other offsets that are out of range.
 func (r Response) Result(c Cursor) Result {
 	part := cmp.Or(r.parts[partitionKey{id: c.ID, partition: c.Partition}], r.parts[partitionKey{name: c.Name, partition: c.Partition}])
