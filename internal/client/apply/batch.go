@@ -67,16 +67,27 @@ func addBatches[T any](p *Plan, when phase, all []pending[T], send sender[T]) {
 // A controller rejects all of a request that would write more than 10,000 metadata records with POLICY_VIOLATION (MAX_RECORDS_PER_USER_OP
 // in Kafka's QuorumController). A client cannot count those in advance, because it may not know the default number of partitions.
 func sendBatch[T any](ctx context.Context, batch []pending[T], send sender[T], dryRun bool) (resources.Results, error) {
-	var items []T
-	for _, next := range batch {
-		items = append(items, next.item)
+	// Items that exceed controller_mutation_rate are sent again (KIP-599). A request returns when its throttle has ended, so the next
+	// one admits at least one item, unless another client shares the quota.
+	const spareAttempts = 10
+	results, waiting := resources.Results{}, slices.Clone(batch)
+	for attempt := 0; len(waiting) > 0 && attempt < len(batch)+spareAttempts; attempt++ {
+		var items []T
+		for _, next := range waiting {
+			items = append(items, next.item)
+		}
+		part, err := send(ctx, items, dryRun)
+		maps.Copy(results, part)
+		if err != nil {
+			return results, err
+		}
+		waiting = slices.DeleteFunc(waiting, func(next pending[T]) bool { return !errors.Is(part[next.name], kerr.ThrottlingQuotaExceeded) })
 	}
-	results, err := send(ctx, items, dryRun)
 
 	outcomes := slices.Collect(maps.Values(results))
 	mayBeTooLarge := !slices.Contains(outcomes, nil) && errors.Is(errors.Join(outcomes...), kerr.PolicyViolation)
 	if len(batch) == 1 || !mayBeTooLarge {
-		return results, err
+		return results, nil
 	}
 
 	for half := range slices.Chunk(batch, (len(batch)+1)/2) {

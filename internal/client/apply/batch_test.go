@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -53,5 +54,37 @@ func TestFailureInAPartOfABatchKeepsTheEarlierParts(t *testing.T) {
 		if next.change.Applied != (i < 4) {
 			t.Errorf("%s: Applied is %t", next.change, next.change.Applied)
 		}
+	}
+}
+
+func TestThrottledItemsAreSentAgainWithinABound(t *testing.T) {
+	t.Parallel()
+	var all []pending[string]
+	for _, name := range []string{"a", "b", "c", "never"} {
+		all = append(all, pending[string]{&Change{}, name, name})
+	}
+
+	// The quota admits only the first item of a request.
+	var created []string
+	results, err := sendBatch(t.Context(), all, func(_ context.Context, names []string, _ bool) (resources.Results, error) {
+		results := resources.Results{}
+		for _, name := range names {
+			results[name] = kerr.ThrottlingQuotaExceeded
+		}
+		if names[0] != "never" {
+			results[names[0]] = nil
+			created = append(created, names[0])
+		}
+		return results, nil
+	}, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if want := []string{"a", "b", "c"}; !slices.Equal(created, want) {
+		t.Errorf("created %v, want %v", created, want)
+	}
+	if want := (resources.Results{"a": nil, "b": nil, "c": nil, "never": kerr.ThrottlingQuotaExceeded}); !maps.Equal(results, want) {
+		t.Errorf("got %v, want %v", results, want)
 	}
 }

@@ -28,7 +28,7 @@ type Target struct {
 }
 
 func (t Target) admin() resources.Admin {
-	return resources.Admin{Kafka: t.Kafka, Timeout: cmp.Or(t.Timeout, defaultTimeout)}
+	return resources.Admin{Kafka: t.Kafka, Timeout: cmp.Or(t.Timeout, defaultTimeout), MaxThrottle: 5 * time.Minute}
 }
 
 // checkAlter verifies the permission for the requests that have no validate-only mode: those for ACLs, roles and users.

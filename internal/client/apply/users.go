@@ -135,9 +135,12 @@ func (p *Plan) planUsers(ctx context.Context) error {
 			}
 		}
 
-		addBatches(p, setCredentials, upserts[mechanism], func(ctx context.Context, items []kadm.UpsertSCRAM, _ bool) (resources.Results, error) {
-			return admin.AlterUsers(ctx, nil, items)
-		})
+		const passwordsPerRequest = 20 // hashing them counts against the request's timeout
+		for batch := range slices.Chunk(upserts[mechanism], passwordsPerRequest) {
+			addBatches(p, setCredentials, batch, func(ctx context.Context, items []kadm.UpsertSCRAM, _ bool) (resources.Results, error) {
+				return admin.AlterUsers(ctx, nil, items)
+			})
+		}
 		addBatches(p, deleteCredentials, deletions, func(ctx context.Context, items []kadm.DeleteSCRAM, _ bool) (resources.Results, error) {
 			return admin.AlterUsers(ctx, items, nil)
 		})

@@ -133,3 +133,19 @@ func TestRequestsStayWithinTheControllersLimit(t *testing.T) {
 	c.run("diff -", section("topics", "{name: t%d, partitions: 400}", 30), native.ExitDifferences, "+ topic t29")
 	c.unchangedBy("apply -", "topics:\n- {name: a}\n- {name: b, partitions: 10001}", 1, "nothing was changed:\nstdin:3: cannot create topic b")
 }
+
+func TestFewPasswordsAreHashedWithinOneRequestTimeout(t *testing.T) {
+	plan, requests := start(t).plan(section("users", "{name: u%d, passwordEnv: P}", 41))
+	if err := plan.Execute(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if got := requests.count("AlterUserSCRAMCredentials"); got != 3 {
+		t.Errorf("got %d requests, want 3", got)
+	}
+}
+
+func TestChangesWaitForTheMutationQuota(t *testing.T) {
+	c := start(t)
+	c.run("apply -", "quotas: [{user: ANONYMOUS, limits: {controller_mutation_rate: 10}}]", 0)
+	c.run("apply -", section("topics", "{name: t%d, partitions: 6}", 11), 0, "Applied 11 changes")
+}

@@ -10,6 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
 )
 
 // BatchSize is the largest number of resources that one request should name.
@@ -20,6 +22,8 @@ type Admin struct {
 	Kafka *kgo.Client
 	// Timeout limits each request, unless it is 0.
 	Timeout time.Duration
+	// MaxThrottle is how long Request waits for the throttle of a response to end. The rest counts against the next request's timeout.
+	MaxThrottle time.Duration
 }
 
 // Risks has a phrase for each way in which a change can destroy records or change access. It is empty for a harmless change.
@@ -40,10 +44,15 @@ func (a Admin) timeoutMillis() int32 {
 
 // Request implements kmsg.Requestor. Unlike kadm, it never returns cached metadata.
 func (a Admin) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	ctx, cancel := a.Limit(ctx)
+	limited, cancel := a.Limit(ctx)
 	defer cancel()
 
-	resp, err := a.Kafka.Request(ctx, req)
+	resp, err := a.Kafka.Request(limited, req)
+	if throttled, ok := resp.(kmsg.ThrottleResponse); ok && err == nil {
+		millis, _ := throttled.Throttle()
+		sched.SleepUnless(ctx.Done(), min(time.Duration(millis)*time.Millisecond, a.MaxThrottle))
+	}
+
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("no response to %s: %w", kmsg.NameForKey(req.Key()), err)
 	} else if _, closed := errors.AsType[*kgo.ErrFirstReadEOF](err); closed { // the library's message suspects the security settings
