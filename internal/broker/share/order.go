@@ -26,6 +26,8 @@ type keyIndex struct {
 	nodeCopied *atomic.Int64
 	// heads is the scratch space of link.
 	heads map[uint64]*keyEntry
+	// changed has the keyBit of each entry that was added or removed since the last call of link.
+	changed uint64
 	// unreadable is the last batch whose keys could not be read, or nil. Reading it is tried again at retryMs.
 	unreadable *batchSpan
 	retryMs    int64
@@ -55,6 +57,9 @@ const keyEntryBytes = 192
 // size returns the bytes that the entry is charged.
 func (e *keyEntry) size() int64 { return int64(keyEntryBytes + len(e.copy)) }
 
+// keyBit sorts the keys into 64 classes, so that link can skip most entries without looking them up.
+func (e *keyEntry) keyBit() uint64 { return 1 << (e.key % 64) }
+
 // setOrdered creates or discards the index. A new one is empty, so nothing is delivered before the keys from the start offset on are read.
 func (r *records) setOrdered(ordered bool, nodeCopied *atomic.Int64) {
 	switch {
@@ -81,6 +86,7 @@ func (x *keyIndex) put(e keyEntry) {
 	} else {
 		x.entries = slices.Insert(x.entries, i, e)
 	}
+	x.changed |= e.keyBit()
 	x.copied += len(e.copy)
 	x.nodeCopied.Add(int64(len(e.copy)))
 }
@@ -88,6 +94,7 @@ func (x *keyIndex) put(e keyEntry) {
 // forget releases the memory of an entry that is about to be removed.
 func (x *keyIndex) forget(e *keyEntry) {
 	e.account.Release(e.size())
+	x.changed |= e.keyBit()
 	x.copied -= len(e.copy)
 	x.nodeCopied.Add(-int64(len(e.copy)))
 }
@@ -99,7 +106,8 @@ func (r *records) updateKeys() {
 	index.next = r.firstIncomplete(index.next)
 
 	kept := index.entries[:0]
-	for _, e := range index.entries {
+	for i := range index.entries {
+		e := &index.entries[i]
 		for len(ranges) > 0 && ranges[0].last < e.offset {
 			ranges = ranges[1:]
 		}
@@ -110,10 +118,13 @@ func (r *records) updateKeys() {
 
 		complete := e.offset < r.start || e.state.terminal()
 		held := e.state == acquired || e.state == archiving
-		if complete || (e.offset >= index.next && !held) {
-			index.forget(&e)
-		} else {
-			kept = append(kept, e)
+		switch {
+		case complete || (e.offset >= index.next && !held):
+			index.forget(e)
+		case len(kept) == i: // it is already in its place
+			kept = kept[:i+1]
+		default:
+			kept = append(kept, *e)
 		}
 	}
 	if len(kept) == len(index.entries) {
@@ -128,7 +139,7 @@ func (r *records) updateKeys() {
 	index.link()
 }
 
-// link determines which entries are heads.
+// link determines which entries are heads, for the keys that have changed.
 func (x *keyIndex) link() {
 	if x.heads == nil {
 		x.heads = map[uint64]*keyEntry{}
@@ -137,6 +148,9 @@ func (x *keyIndex) link() {
 
 	for i := range x.entries {
 		e := &x.entries[i]
+		if x.changed&e.keyBit() == 0 {
+			continue
+		}
 		head := x.heads[e.key]
 		e.blocks, e.blocked = 0, e.hasKey && head != nil
 		if e.blocked {
@@ -145,6 +159,7 @@ func (x *keyIndex) link() {
 			x.heads[e.key] = e
 		}
 	}
+	x.changed = 0
 }
 
 // firstIncomplete returns the first offset at or after from that is not complete.
