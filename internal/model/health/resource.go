@@ -19,7 +19,7 @@ func WholeCluster() Resource { return Resource{Kind: "cluster"} }
 
 // MarshalText implements encoding.TextMarshaler.
 func (r Resource) MarshalText() ([]byte, error) {
-	if r == WholeCluster() {
+	if r.Name == "" && r.Kind != "group" { // a group ID can be empty
 		return []byte(r.Kind), nil
 	}
 	return []byte(r.Kind + " " + r.Name), nil

@@ -2,6 +2,7 @@
 package wiretest
 
 import (
+	"encoding"
 	"encoding/json"
 	"maps"
 	"os"
@@ -54,6 +55,13 @@ func fill(t *testing.T, v reflect.Value, counter *int) {
 		if v.Type() == reflect.TypeFor[time.Time]() {
 			*counter++
 			v.Set(reflect.ValueOf(time.Unix(int64(*counter), 0).UTC()))
+			return
+		}
+		if text, ok := v.Addr().Interface().(encoding.TextUnmarshaler); ok { // it is a string in JSON
+			*counter++
+			if err := text.UnmarshalText([]byte(strconv.Itoa(*counter))); err != nil {
+				t.Fatal(err)
+			}
 			return
 		}
 		for i := range v.NumField() {
