@@ -102,7 +102,7 @@ func (h *JSONHeaders) UnmarshalJSONFrom(decoder *jsontext.Decoder) error {
 
 	hasObjects := decoder.PeekKind() == '{'
 	if hasObjects {
-		*h = nil // if the field is repeated, the last list counts
+		*h = nil // a repeated list of objects replaces the earlier headers
 	}
 	for decoder.PeekKind() != ']' && decoder.PeekKind() != '}' {
 		var header JSONHeader

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -155,7 +156,7 @@ func (f *planFlags) plan(c *native.Call, args []string) (_ *apply.Plan, err erro
 	}
 
 	cluster := apply.Target{Timeout: c.Timeout}
-	cluster.Kafka, err = c.Kafka()
+	cluster.Kafka, err = c.Kafka(kgo.WithHooks(throttleNotice{c.Env}))
 	if err == nil && file.HasSchemas() {
 		cluster.Registry, err = c.Registry()
 	}

@@ -149,3 +149,10 @@ func TestChangesWaitForTheMutationQuota(t *testing.T) {
 	c.run("apply -", "quotas: [{user: ANONYMOUS, limits: {controller_mutation_rate: 10}}]", 0)
 	c.run("apply -", section("topics", "{name: t%d, partitions: 6}", 11), 0, "Applied 11 changes")
 }
+
+func TestWaitForAQuotaIsExplained(t *testing.T) {
+	c := start(t)
+	c.run("apply -", "quotas: [{user: ANONYMOUS, limits: {controller_mutation_rate: 10}}]", 0)
+	// The first topic exceeds the burst of 110 partitions, so the second has to wait.
+	c.run("diff -", "topics: [{name: a, partitions: 130}, {name: b}]", native.ExitDifferences, "because of a quota")
+}
