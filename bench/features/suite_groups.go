@@ -19,7 +19,7 @@ func groupSuite() suite {
 			{"group-describe", javaTool, nil, sh(java + "consumer.group.ConsumerGroupCommand" + describeAll), mentions("team-0 ")},
 			{"group-reset", tool, nil, sh("brolga kafka-consumer-groups --reset-offsets --all-groups --all-topics --to-earliest --execute" +
 				bootstrap), all(everyOffset, hasRead("team-0", exactly(0)))},
-			{"doctor-groups", command, nil, sh("brolga doctor --json -b $BROKERS"), mentions(advice)},
+			{"doctor-groups", command, nil, doctor, mentions(advice)},
 			{"apply-groups", command, writeEach("groups.yaml", "groups:", "  - {name: team-$I, configs: {lag.warning.ms: 7200001}}"),
 				sh("brolga apply groups.yaml"), eventually(sh("brolga export --only groups"), prints("7200001", each))},
 			{"group-delete", command, doomed, sh(`brolga group delete "$NAME-*" --yes`), gone},

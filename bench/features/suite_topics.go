@@ -43,11 +43,23 @@ func readTopicRows() []row {
 // advice is what doctor recommends for the cluster of a trial.
 const advice = "min.insync.replicas=2"
 
+// doctor accepts exit code 1, because doctor finds it serious that the data is in a temporary directory.
+func doctor(t *trial) error {
+	p, err := t.start("brolga doctor --json -b $BROKERS", t.output)
+	if err != nil {
+		return err
+	}
+	if err := p.wait(); p.ExitState().ExitCode() != 1 {
+		return err
+	}
+	return nil
+}
+
 func clusterRows() []row {
 	return []row{
 		{"health", command, nil, sh("brolga health $METRICS --json"), mentions("true")},
 		{"health", console, nil, get("$CONSOLE/overview"), mentions(`"verdict"`)},
-		{"doctor", command, nil, sh("brolga doctor --json -b $BROKERS"), mentions(advice)},
+		{"doctor", command, nil, doctor, mentions(advice)},
 		{"doctor", console, nil, get("$CONSOLE/recommendations"), mentions(advice)},
 		{"metrics", metrics, nil, get("$METRICS/metrics"), mentions(`topic="shop-0"`)},
 		{"cluster-status", command, nil, sh("brolga cluster status --json"), mentions("brokers")},
