@@ -115,8 +115,8 @@ func serverArguments(pid int) *LocalArgs {
 		case rest[0] == "--override" && len(rest) > 1:
 			args.Overrides = append(args.Overrides, rest[1])
 			rest = rest[1:]
-		case (rest[0] == "--apply" || rest[0] == "--topic") && len(rest) > 1: // their values are not the file
-			rest = rest[1:]
+		case slices.Contains([]string{"--apply", "--topic", "--nodes", "--max-replication-factor"}, rest[0]) && len(rest) > 1:
+			rest = rest[1:] // the flag's value is not the file
 		case !strings.HasPrefix(rest[0], "-"):
 			args.File = rest[0]
 		}
