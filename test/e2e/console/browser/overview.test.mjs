@@ -74,7 +74,7 @@ test("recommendations are one click from a healthy Overview, and are checked onl
     await page.getByRole("link", { name: "Recommendations" }).click();
     const card = page.getByRole("listitem").filter({ hasText: "The cluster has only one broker." });
     await card.getByText("What to do").click();
-    await card.getByText("log.durability=fsync").waitFor();
+    await card.getByText(/kafka-configs .*log\.durability=fsync/).waitFor();
     await assertAccessible(page, "recommendations");
     await shot(page, "recommendations");
     await assertFits(page, "recommendations");
