@@ -64,12 +64,20 @@ func (p *Partition) ackedEnd() int64 {
 	return p.log.DurableEnd()
 }
 
-// SyncSoon requests a sync of the leader's log if it has unsynced records. Followers are notified first, so that all
-// disks sync in parallel.
+// SyncSoon makes the leader's log durable, and then advances the high watermark. Followers are notified first, so that all disks sync
+// in parallel.
 func (p *Partition) SyncSoon() {
-	if f := p.topic.set.flusher(); f != nil && p.log.DurableEnd() < p.log.EndOffset() {
-		f.SyncSoon(p.log, p)
+	flusher := p.topic.set.flusher()
+	if flusher == nil {
+		return
 	}
+
+	if p.log.DurableEnd() < p.log.EndOffset() {
+		flusher.SyncSoon(p.log, p)
+		return
+	}
+	// A background flush may have synced the records since the caller wrote them, and it notifies nobody.
+	p.advance()
 }
 
 // Synced implements logdir.Waiter. After a failed sync nothing is acknowledged: the directory

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -64,6 +65,26 @@ func TestWatermarkWaitsForDisks(t *testing.T) {
 		}
 		synctest.Wait()
 	}, 1, 2)
+}
+
+// TestRecordsThatTheFlusherSyncedFirstAreCommitted lets a background flush sync the leader's log between a write and its request for a
+// sync. No later write or fetch follows that could advance the high watermark.
+func TestRecordsThatTheFlusherSyncedFirstAreCommitted(t *testing.T) {
+	t.Parallel()
+	inFsyncLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 1)
+		l.mustProduce(1, "t", "a")
+		p := l.part(1, "t")
+		if err := errors.Join(p.Stage(someBatch("b"), StageOptions{NowMs: testNowMs}, new(Staged)), p.Write(), p.log.Sync()); err != nil {
+			t.Fatal(err)
+		}
+
+		p.SyncSoon()
+		time.Sleep(time.Second)
+		if hw := p.HighWatermark(); hw != 2 {
+			t.Errorf("the high watermark is %d, although the records below offset 2 are durable", hw)
+		}
+	}, 1)
 }
 
 // TestFollowerWithoutFsync verifies that a follower that does not report its synced offset does not count toward
