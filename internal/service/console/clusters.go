@@ -36,6 +36,8 @@ type cluster struct {
 	messageCounts    countCache
 	inspections      singleflight.Group // see recommendations
 	lastAlterAllowed atomic.Bool        // last result of requireAlter, used by requireLabControl
+	// lastStoredSubjects is the latest result of findStoredSubjects.
+	lastStoredSubjects atomic.Pointer[storedSubjects]
 	// anonymous holds the views of unauthenticated users if the cluster has an authorizer but requires no login.
 	anonymous *userViews
 }

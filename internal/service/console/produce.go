@@ -36,7 +36,7 @@ func (c *call) produce(in view.Produce) (records.Produced, error) {
 	if err != nil {
 		return records.Produced{}, err
 	}
-	encoder := &recordEncoder{c: c, cluster: cluster, named: decoder.Schemas.ValueType}
+	encoder := &recordEncoder{c: c, cluster: cluster, named: decoder.Schemas.ValueType, stored: cluster.findStoredSubjects(c, topic.Name)}
 	batch, err := c.newRecords(cluster, topic, in, encoder)
 	if err != nil {
 		return records.Produced{}, err

@@ -24,10 +24,15 @@ type recordEncoder struct {
 	registry *registryAccess // nil until it is needed
 	encoders map[codec.RecordSchema]*codec.Encoder
 	named    *codec.Encoder // the type of the values that name no schema, or nil
+	stored   storedSubjects
 }
 
 // encode serializes the parts of record that have a schema or a named type. Parts that are kept from another record are not changed.
 func (e *recordEncoder) encode(message view.NewMessage, record *kgo.Record) error {
+	if err := e.stored.check(message, record); err != nil {
+		return err
+	}
+
 	for _, part := range []struct {
 		name   codec.PayloadPart
 		schema *codec.RecordSchema
