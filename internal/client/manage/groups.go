@@ -169,6 +169,7 @@ func NonEmptyGroup(group *sampler.Group) error {
 // DeleteGroupOffsets deletes a group's committed offsets in one topic. Partitions can fail individually.
 func (op *Operation) DeleteGroupOffsets(name string, req DeleteOffsets) (DeletedOffsets, error) {
 	manager := op.Manager
+	manager.AwaitRefresh(op, manager.Groups)
 	group, _, err := op.FindGroup(name)
 	if err != nil {
 		return DeletedOffsets{}, err
@@ -360,6 +361,7 @@ func (op *Operation) DeleteGroups(req DeleteGroups) (BulkResult, error) {
 		return BulkResult{}, failure.Invalid("groups", fmt.Sprintf("Select between 1 and %d groups.", maxGroups))
 	}
 
+	manager.AwaitRefresh(op, manager.Groups) // the last sample may lack a new group, or list a member that has left
 	groups, _, err := op.LatestGroups()
 	if err != nil {
 		return BulkResult{}, err

@@ -79,6 +79,7 @@ func (c *call) groupOffsets(cluster *cluster, s *sampler.Group, e *sampler.Ends)
 
 func (c *call) deleteGroup() (jsontype.Done, error) {
 	cluster := c.cluster
+	cluster.AwaitRefresh(c, cluster.Groups)
 	group, _, err := c.FindGroup(c.pathValue("group"))
 	if err != nil {
 		return jsontype.Done{}, err

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
@@ -105,6 +106,31 @@ func TestGroupRoutes(t *testing.T) {
 	}
 	get[jsontype.Done](w, "DELETE", "groups/Pizza", nil)
 	w.rejected("GET", "groups/Pizza", nil, 404, "GROUP_ID_NOT_FOUND")
+}
+
+func TestDeletionsSeeAGroupThatTheLastSampleLacks(t *testing.T) {
+	t.Parallel()
+	w := newTestEnv(t)
+	w.topic("t", 1)
+	admin := kadm.NewClient(w.client())
+	createAfterSample := func(group string) {
+		t.Helper()
+		get[view.GroupPage](w, "GET", "groups", nil)
+		var offsets kadm.Offsets
+		offsets.AddOffset("t", 0, 0, -1)
+		if err := admin.CommitAllOffsets(t.Context(), group, offsets); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	createAfterSample("a")
+	if got := get[manage.BulkResult](w, "POST", "groups/delete", manage.DeleteGroups{Groups: []string{"a"}}); !got.Results[0].OK {
+		t.Errorf("the result is %+v", got)
+	}
+	createAfterSample("b")
+	get[jsontype.Done](w, "DELETE", "groups/b", nil)
+	createAfterSample("c")
+	get[manage.DeletedOffsets](w, "POST", "groups/c/delete-offsets", manage.DeleteOffsets{Topic: "t"})
 }
 
 // TestWhy verifies the diagnosis of a group's lag.
