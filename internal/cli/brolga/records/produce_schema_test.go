@@ -220,6 +220,16 @@ func TestProduceSeesTheSubjectsOfAStandaloneRegistry(t *testing.T) {
 	encrypted := strings.Replace(fmt.Sprintf(version, false), `"deleted"`, `"ruleSet":`+encrypt+`,"deleted"`, 1)
 	c.run("produce _schemas --force --input json", encrypted, 0, "")
 	c.refusesWithoutBypass("produce pay", "1", "ENCRYPT")
+
+	// The rule applies through references too, even if they form a cycle.
+	referring := func(subject, target string) string {
+		record := strings.ReplaceAll(fmt.Sprintf(version, false), "pay-value", subject)
+		return strings.Replace(record, `"deleted"`, `"references":[{"name":"r","subject":"`+target+`","version":1}],"deleted"`, 1) + "\n"
+	}
+	c.run("produce _schemas --force --input json", referring("pay-value", "middle")+referring("middle", "pay-value"), 0, "")
+	c.run("produce pay", "1", 1, "pay-value.*--registry.*--raw")
+	c.run("produce _schemas --force --input json", referring("middle", "base")+strings.ReplaceAll(encrypted, "pay-value", "base"), 0, "")
+	c.refusesWithoutBypass("produce pay", "1", "ENCRYPT")
 	c.run("produce _schemas --force --input json", fmt.Sprintf(version, true), 0, "")
 
 	const alias = `{"key":{"keytype":"CONFIG","subject":"pay-key","magic":0},"value":{"alias":"ids"}}`

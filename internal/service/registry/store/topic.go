@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -19,19 +20,35 @@ type TopicSubjects struct {
 // NewTopicSubjects returns a TopicSubjects that has seen no records.
 func NewTopicSubjects(topic string) TopicSubjects { return TopicSubjects{topic, New()} }
 
-// Apply takes the next record. It retains only those whose key has the topic's name.
+// Apply takes the next record. It retains only those whose key has the topic's name, and those that may lead a reference to a rule.
 func (t TopicSubjects) Apply(record *kgo.Record) {
-	if bytes.Contains(record.Key, []byte(t.topic+"-")) {
+	mayLeadToRule := bytes.Contains(record.Value, []byte(`"ruleSet":{`)) || bytes.Contains(record.Value, []byte(`"references":[{`))
+	if mayLeadToRule || bytes.Contains(record.Key, []byte(t.topic+"-")) {
 		t.store.Apply([]*kgo.Record{record})
 	}
 }
 
-// RuleErr returns an error if the latest version of the subject of the keys or the values has a rule that transforms records.
-func (t TopicSubjects) RuleErr(key bool) (err error) {
-	for _, v := range t.store.Versions(schema.TopicSubject(t.topic, key)) {
+// RuleErr returns an error if the latest version of the subject of the keys or the values, or a version that it references, has a rule
+// that transforms records.
+func (t TopicSubjects) RuleErr(key bool) error {
+	for _, v := range slices.Backward(t.store.Versions(schema.TopicSubject(t.topic, key))) {
 		if !v.Deleted {
-			err = schemaclient.Definition{RuleSet: []byte(v.ruleSet)}.CheckRules()
+			return t.checkRules(v, map[*Version]bool{})
 		}
+	}
+	return nil
+}
+
+// checkRules checks v, which may be nil, and what it references. Stored references can form a cycle, so it skips those that it has seen.
+func (t TopicSubjects) checkRules(v *Version, seen map[*Version]bool) error {
+	if v == nil || seen[v] {
+		return nil
+	}
+
+	seen[v] = true
+	err := schemaclient.Definition{RuleSet: []byte(v.ruleSet)}.CheckRules()
+	for _, reference := range v.References {
+		err = cmp.Or(err, t.checkRules(t.store.Version(reference.Subject, reference.Version), seen))
 	}
 	return err
 }
