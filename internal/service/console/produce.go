@@ -36,7 +36,7 @@ func (c *call) produce(in view.Produce) (records.Produced, error) {
 	if err != nil {
 		return records.Produced{}, err
 	}
-	encoder := &recordEncoder{c: c, cluster: cluster, named: decoder.Schemas.ValueType, stored: cluster.findStoredSubjects(c, topic.Name)}
+	encoder := c.newRecordEncoder(topic.Name, decoder.Schemas.ValueType)
 	batch, err := c.newRecords(cluster, topic, in, encoder)
 	if err != nil {
 		return records.Produced{}, err

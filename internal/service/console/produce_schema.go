@@ -24,7 +24,27 @@ type recordEncoder struct {
 	registry *registryAccess // nil until it is needed
 	encoders map[codec.RecordSchema]*codec.Encoder
 	named    *codec.Encoder // the type of the values that name no schema, or nil
+	// namedErr is set if the topic's schema has a rule, which may encrypt what named would write in clear text.
+	namedErr error
 	stored   storedSubjects
+}
+
+// newRecordEncoder returns the encoder for a request to a topic. named may be nil.
+func (c *call) newRecordEncoder(topic string, named *codec.Encoder) *recordEncoder {
+	e := &recordEncoder{c: c, cluster: c.cluster, named: named, stored: c.cluster.findStoredSubjects(c, topic)}
+	if named == nil {
+		return e
+	}
+
+	// A named type takes the place of the values' schema.
+	e.stored.hasValue, e.namedErr = false, e.stored.ruleErr
+	if registry := c.cluster.Records.Registry; registry != nil {
+		// Most such topics have no subject, and must not depend on the registry.
+		if encoder, err := e.encoder(codec.RecordSchema{Subject: registry.SubjectOf(topic, false)}, topic, false); err == nil {
+			e.namedErr = encoder.WriteErr()
+		}
+	}
+	return e
 }
 
 // encode serializes the parts of record that have a schema or a named type. Parts that are kept from another record are not changed.
@@ -54,6 +74,9 @@ func (e *recordEncoder) encode(message view.NewMessage, record *kgo.Record) erro
 	}
 	if message.Encoding == records.EncodingBase64 && !json.Valid(record.Value) && e.named.Decode(record.Value).Problem == "" {
 		return nil // already serialized; base64 alone does not say so, because it applies to all parts
+	}
+	if e.namedErr != nil && record.Value != nil {
+		return codec.RefuseForRule(codec.PartValue, e.namedErr)
 	}
 	return e.named.Encode(record, false)
 }

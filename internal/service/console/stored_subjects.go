@@ -3,7 +3,9 @@ package console
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -12,23 +14,24 @@ import (
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/records/rangeread"
+	"github.com/brolga-io/brolga/internal/client/records/serde"
 	"github.com/brolga-io/brolga/internal/client/schema"
+	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 	"github.com/brolga-io/brolga/internal/service/registry/store"
 )
 
+// storedSubjectsAge is how long a result stands if the registry writes nothing. The read may have been incomplete.
+const storedSubjectsAge = time.Minute
+
 // storedSubjects says which subjects a topic has in the records of a registry that the console does not know.
 type storedSubjects struct {
-	query            storedSubjectsQuery
+	topic string
+	end   int64 // of the registry's topic
+	at    time.Time
+
 	hasKey, hasValue bool
 	ruleErr          error
-}
-
-// storedSubjectsQuery determines a storedSubjects.
-type storedSubjectsQuery struct {
-	topic     string
-	schemasID [16]byte // of the registry's topic
-	end       int64    // its end offset
 }
 
 // findStoredSubjects reads the registry's records if the cluster has no registry. A user who cannot read them sees no subjects.
@@ -38,23 +41,25 @@ func (k *cluster) findStoredSubjects(ctx context.Context, topic string) storedSu
 		return storedSubjects{}
 	}
 
-	// Most topics have no schema, and must not wait long for a registry's topic that is offline.
-	listCtx, cancel := context.WithTimeout(ctx, codec.PageWait)
+	// Most topics have no schema, and must not wait long for a registry's topic that is offline or throttled.
+	ctx, cancel := context.WithTimeout(ctx, codec.PageWait)
 	defer cancel()
-	schemas, partition := meta.Topics[records.SchemasTopic], clusterinfo.TopicPartition{Topic: records.SchemasTopic}
-	end := k.ListOffsets(listCtx, 0, map[clusterinfo.TopicPartition]int64{partition: clusterinfo.AtEnd})[partition]
+	partition := clusterinfo.TopicPartition{Topic: records.SchemasTopic}
+	end := k.ListOffsets(ctx, 0, map[clusterinfo.TopicPartition]int64{partition: clusterinfo.AtEnd})[partition]
 
 	// The form sends dry runs as the user types.
-	found := storedSubjects{query: storedSubjectsQuery{topic, schemas.ID, end.Offset}}
-	if last := k.lastStoredSubjects.Load(); last != nil && last.query == found.query {
-		return *last
+	if last := k.lastStoredSubjects.Load(); last != nil && last.topic == topic {
+		isCurrent := last.end == end.Offset && k.Now().Sub(last.at) < storedSubjectsAge
+		if isCurrent || end.Err != nil {
+			return *last
+		}
 	}
 
-	subjects, reader := store.NewTopicSubjects(topic), k.Reader(schemas, 1<<20)
+	subjects, reader := store.NewTopicSubjects(topic), k.Reader(meta.Topics[records.SchemasTopic], 1<<20)
 	for at := (rangeread.Position{End: end.Offset}); at.Offset < at.End; {
 		got := reader.Read(ctx, []rangeread.Position{at})[0]
 		if got.Next <= at.Offset {
-			return storedSubjects{}
+			break // what was read before the error still counts
 		}
 		for _, record := range got.Records {
 			subjects.Apply(record)
@@ -62,28 +67,36 @@ func (k *cluster) findStoredSubjects(ctx context.Context, topic string) storedSu
 		at.Offset = got.Next
 	}
 
-	found.hasKey, found.hasValue = subjects.Has(true), subjects.Has(false)
-	found.ruleErr = cmp.Or(subjects.RuleErr(true), subjects.RuleErr(false))
-	k.lastStoredSubjects.Store(&found)
+	found := storedSubjects{
+		topic: topic, end: end.Offset, at: k.Now(),
+		hasKey: subjects.Has(true), hasValue: subjects.Has(false), ruleErr: cmp.Or(subjects.RuleErr(true), subjects.RuleErr(false)),
+	}
+	// A browser cancels a dry run when the user types on, which must not hide the subjects from the next request.
+	if !errors.Is(ctx.Err(), context.Canceled) {
+		k.lastStoredSubjects.Store(&found)
+	}
 	return found
 }
 
 // check refuses text for a part that has a subject, because the console cannot serialize it. Bytes and copied parts are accepted.
 func (s storedSubjects) check(message view.NewMessage, record *kgo.Record) error {
+	isTyped := func(part codec.PayloadPart) bool {
+		data := schemaclient.DataWithoutSubject(record, part == codec.PartKey)
+		return data.Bytes != nil && data.Header == nil && serde.IsText(data.Bytes) && !keeps(message, part)
+	}
+
 	var part codec.PayloadPart
 	switch {
-	case message.Encoding == records.EncodingBase64:
-		return nil
-	case s.hasKey && record.Key != nil && !keeps(message, codec.PartKey):
+	case s.hasKey && isTyped(codec.PartKey):
 		part = codec.PartKey
-	case s.hasValue && record.Value != nil && !keeps(message, codec.PartValue):
+	case s.hasValue && isTyped(codec.PartValue):
 		part = codec.PartValue
 	default:
 		return nil
 	}
 
 	if s.ruleErr != nil { // --raw would store in clear text what the rule encrypts
-		return failure.Invalid(string(part), fmt.Sprintf("The %s cannot be serialized. %s", part, codec.Sentence(s.ruleErr.Error())))
+		return codec.RefuseForRule(part, s.ruleErr)
 	}
 	return failure.Invalid(string(part), fmt.Sprintf("The topic has a schema in the subject %s, but the console has no schema registry "+
 		"for this cluster. Add the registry to the cluster's settings, or write the text as it is with brolga produce --raw.",

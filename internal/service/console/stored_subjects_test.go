@@ -8,16 +8,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/client/records/codec"
+	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
+
+const storedEncryptRule = `,"ruleSet":{"domainRules":[{"name":"hide","type":"ENCRYPT"}]}`
 
 // newEnvWithStoredSubjects has the topics pay and plain, and the topic of a registry that the console does not know.
 func newEnvWithStoredSubjects(t *testing.T) *testEnv {
 	t.Helper()
-	w := newTestEnv(t)
+	return withStoredSubjects(newTestEnv(t))
+}
+
+func withStoredSubjects(w *testEnv) *testEnv {
 	for _, topic := range []string{records.SchemasTopic, "pay", "plain"} {
 		w.topic(topic, 1)
 	}
@@ -55,16 +62,21 @@ func TestAConsoleWithoutARegistryDoesNotBypassTheTopicsSchema(t *testing.T) {
 		}
 	}
 
+	// The form sends all parts in base64 if one of them is binary.
+	besideBinaryKey := view.NewMessage{Key: new("AA=="), Value: new("MQ=="), Encoding: records.EncodingBase64}
+	w.rejected("POST", "topics/pay/messages", producing(besideBinaryKey), 400, "INVALID_REQUEST")
+
 	get[records.Produced](w, "POST", "topics/plain/messages", typed)
 	for _, harmless := range []view.NewMessage{
 		{Key: new("a tombstone")},
 		{Value: new("AAAAAAEC"), Encoding: records.EncodingBase64},
+		{Value: new("1"), Headers: []view.NewHeader{{Name: schema.Header(false), Value: new("id")}}},
 		{From: &records.RecordRef{}, Keep: []codec.PayloadPart{codec.PartValue}},
 	} {
 		get[records.Produced](w, "POST", "topics/pay/messages", producing(harmless))
 	}
 
-	w.storeVersion(2, `,"ruleSet":{"domainRules":[{"name":"hide","type":"ENCRYPT"}]}`)
+	w.storeVersion(2, storedEncryptRule)
 	problem := w.rejected("POST", "topics/pay/messages", typed, 400, "INVALID_REQUEST")
 	if !strings.Contains(problem.Message, "ENCRYPT") || strings.Contains(problem.Message+problem.Hint, "--raw") {
 		t.Errorf("the refusal for a schema that encrypts is %+v", problem)
@@ -87,4 +99,48 @@ func TestAUserWhoMayNotReadTheStoredSubjectsIsNotRefused(t *testing.T) {
 	})
 
 	get[records.Produced](w, "POST", "topics/pay/messages", producing(view.NewMessage{Value: new("1")}))
+}
+
+func TestStoredSubjectsStillApplyWhileTheirTopicIsUnavailable(t *testing.T) {
+	t.Parallel()
+	w := newEnvWithStoredSubjects(t)
+	w.storeVersion(1, "")
+	typed := producing(view.NewMessage{Value: new("1")})
+	w.rejected("POST", "topics/pay/messages", typed, 400, "INVALID_REQUEST")
+
+	w.fake.ControlKey(int16(kmsg.ListOffsets), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		w.fake.KeepControl()
+		return request.ResponseKind(), nil, true
+	})
+	w.rejected("POST", "topics/pay/messages", typed, 400, "INVALID_REQUEST")
+}
+
+func TestANamedTypeIsRefusedOnlyIfTheTopicsSchemaEncrypts(t *testing.T) {
+	t.Parallel()
+	t.Run("without a registry", func(t *testing.T) {
+		t.Parallel()
+		w := withStoredSubjects(newKafkaUI(t, "kafka.clusters.0.serde.0.name=ProtobufFile",
+			"kafka.clusters.0.serde.0.properties.protobufFilesDir="+namedTypeDir,
+			"kafka.clusters.0.serde.0.properties.protobufMessageNameByTopic.pay=shop.Order"))
+		order := producing(view.NewMessage{Value: new(`{"id":7}`)})
+		w.storeVersion(1, "")
+		get[records.Produced](w, "POST", "topics/pay/messages", order)
+		w.storeVersion(2, storedEncryptRule)
+		w.rejected("POST", "topics/pay/messages", order, 400, "INVALID_REQUEST")
+	})
+
+	t.Run("with a registry", func(t *testing.T) {
+		t.Parallel()
+		w, registry := newSchemaEnv(t)
+		registry.SeedSchema("types", 1, 2, sr.Schema{Type: sr.TypeProtobuf, Schema: `syntax = "proto3"; message Order { int32 id = 1; }`})
+		rules := &sr.SchemaRuleSet{DomainRules: []sr.SchemaRule{{Name: "hide", Type: "ENCRYPT", Mode: sr.SchemaRuleModeWriteRead}}}
+		registry.SeedSchema("secrets-value", 1, 3, sr.Schema{Schema: `"string"`, SchemaRuleSet: rules})
+		w.topic("secrets", 1)
+		order := view.Produce{ValueMessage: "Order", ProtoSubject: "types", Messages: []view.NewMessage{{Value: new(`{"id":7}`)}}}
+		get[records.Produced](w, "POST", "topics/orders/messages", order)
+		problem := w.rejected("POST", "topics/secrets/messages", order, 400, "INVALID_REQUEST")
+		if !strings.Contains(problem.Message, "ENCRYPT") {
+			t.Errorf("the message %q does not name the rule", problem.Message)
+		}
+	})
 }
