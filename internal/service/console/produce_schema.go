@@ -2,6 +2,8 @@ package console
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -37,14 +39,27 @@ func (c *call) newRecordEncoder(topic string, named *codec.Encoder) *recordEncod
 	}
 
 	// A named type takes the place of the values' schema.
-	e.stored.hasValue, e.namedErr = false, e.stored.ruleErr
-	if registry := c.cluster.Records.Registry; registry != nil {
-		// Most such topics have no subject, and must not depend on the registry.
-		if encoder, err := e.encoder(codec.RecordSchema{Subject: registry.SubjectOf(topic, false)}, topic, false); err == nil {
-			e.namedErr = encoder.WriteErr()
-		}
-	}
+	e.stored.hasValue = false
+	e.namedErr = cmp.Or(e.stored.valueRuleErr, c.valueRuleErr(topic))
 	return e
+}
+
+// valueRuleErr returns an error if the registry says that the schema of a topic's values has a rule that transforms records.
+func (c *call) valueRuleErr(topic string) error {
+	registry := c.cluster.Records.Registry
+	if registry == nil {
+		return nil
+	}
+
+	// Most topics with a named type have no subject, and must work without the registry.
+	ctx, cancel := context.WithTimeout(c, codec.PageWait)
+	defer cancel()
+	subject := registry.SubjectOf(topic, false)
+	encoder, err := registry.Encoder(ctx, codec.RecordSchema{Subject: subject}, subject)
+	if err == nil && c.cluster.checkSubject(c, subject) == nil {
+		return encoder.WriteErr()
+	}
+	return nil
 }
 
 // encode serializes the parts of record that have a schema or a named type. Parts that are kept from another record are not changed.

@@ -30,8 +30,8 @@ type storedSubjects struct {
 	end   int64 // of the registry's topic
 	at    time.Time
 
-	hasKey, hasValue bool
-	ruleErr          error
+	hasKey, hasValue         bool
+	keyRuleErr, valueRuleErr error
 }
 
 // findStoredSubjects reads the registry's records if the cluster has no registry. A user who cannot read them sees no subjects.
@@ -54,6 +54,9 @@ func (k *cluster) findStoredSubjects(ctx context.Context, topic string) storedSu
 			return *last
 		}
 	}
+	if end.Err != nil {
+		return storedSubjects{}
+	}
 
 	subjects, reader := store.NewTopicSubjects(topic), k.Reader(meta.Topics[records.SchemasTopic], 1<<20)
 	for at := (rangeread.Position{End: end.Offset}); at.Offset < at.End; {
@@ -69,7 +72,7 @@ func (k *cluster) findStoredSubjects(ctx context.Context, topic string) storedSu
 
 	found := storedSubjects{
 		topic: topic, end: end.Offset, at: k.Now(),
-		hasKey: subjects.Has(true), hasValue: subjects.Has(false), ruleErr: cmp.Or(subjects.RuleErr(true), subjects.RuleErr(false)),
+		hasKey: subjects.Has(true), hasValue: subjects.Has(false), keyRuleErr: subjects.RuleErr(true), valueRuleErr: subjects.RuleErr(false),
 	}
 	// A browser cancels a dry run when the user types on, which must not hide the subjects from the next request.
 	if !errors.Is(ctx.Err(), context.Canceled) {
@@ -82,7 +85,11 @@ func (k *cluster) findStoredSubjects(ctx context.Context, topic string) storedSu
 func (s storedSubjects) check(message view.NewMessage, record *kgo.Record) error {
 	isTyped := func(part codec.PayloadPart) bool {
 		data := schemaclient.DataWithoutSubject(record, part == codec.PartKey)
-		return data.Bytes != nil && data.Header == nil && serde.IsText(data.Bytes) && !keeps(message, part)
+		if data.Bytes == nil || keeps(message, part) {
+			return false
+		}
+		// Base64 applies to all parts, so it does not say that this one is serialized.
+		return message.Encoding != records.EncodingBase64 || (data.Header == nil && serde.IsText(data.Bytes))
 	}
 
 	var part codec.PayloadPart
@@ -95,8 +102,8 @@ func (s storedSubjects) check(message view.NewMessage, record *kgo.Record) error
 		return nil
 	}
 
-	if s.ruleErr != nil { // --raw would store in clear text what the rule encrypts
-		return codec.RefuseForRule(part, s.ruleErr)
+	if err := cmp.Or(s.keyRuleErr, s.valueRuleErr); err != nil { // --raw would store in clear text what the rule encrypts
+		return codec.RefuseForRule(part, err)
 	}
 	return failure.Invalid(string(part), fmt.Sprintf("The topic has a schema in the subject %s, but the console has no schema registry "+
 		"for this cluster. Add the registry to the cluster's settings, or write the text as it is with brolga produce --raw.",

@@ -31,13 +31,13 @@ func withStoredSubjects(w *testEnv) *testEnv {
 	return w
 }
 
-// storeVersion writes what a registry stores for a version of pay-value. more holds further members of its JSON.
-func (w *testEnv) storeVersion(version int, more string) {
+// storeVersion writes what a registry stores for a version of a subject. more holds further members of its JSON.
+func (w *testEnv) storeVersion(subject string, version int, more string) {
 	w.t.Helper()
 	record := &kgo.Record{
 		Topic: records.SchemasTopic,
-		Key:   fmt.Appendf(nil, `{"keytype":"SCHEMA","subject":"pay-value","version":%d,"magic":1}`, version),
-		Value: fmt.Appendf(nil, `{"subject":"pay-value","version":%d,"id":%[1]d,"schema":"\"int\""%s}`, version, more),
+		Key:   fmt.Appendf(nil, `{"keytype":"SCHEMA","subject":%q,"version":%d,"magic":1}`, subject, version),
+		Value: fmt.Appendf(nil, `{"subject":%q,"version":%d,"id":%[2]d,"schema":"\"int\""%s}`, subject, version, more),
 	}
 	if err := w.client().ProduceSync(w.t.Context(), record).FirstErr(); err != nil {
 		w.t.Fatal(err)
@@ -54,7 +54,7 @@ func TestAConsoleWithoutARegistryDoesNotBypassTheTopicsSchema(t *testing.T) {
 	typed := producing(view.NewMessage{Value: new("1")})
 	get[records.Produced](w, "POST", "topics/pay/messages", typed)
 
-	w.storeVersion(1, "")
+	w.storeVersion("pay-value", 1, "")
 	for _, path := range []string{"topics/pay/messages?dryRun=true", "topics/pay/messages"} {
 		problem := w.rejected("POST", path, typed, 400, "INVALID_REQUEST")
 		if problem.Field != "messages.0.value" || !strings.Contains(problem.Message, "pay-value") || !strings.Contains(problem.Message, "--raw") {
@@ -65,18 +65,19 @@ func TestAConsoleWithoutARegistryDoesNotBypassTheTopicsSchema(t *testing.T) {
 	// The form sends all parts in base64 if one of them is binary.
 	besideBinaryKey := view.NewMessage{Key: new("AA=="), Value: new("MQ=="), Encoding: records.EncodingBase64}
 	w.rejected("POST", "topics/pay/messages", producing(besideBinaryKey), 400, "INVALID_REQUEST")
+	w.rejected("POST", "topics/pay/messages", producing(view.NewMessage{Value: new("a pasted \f")}), 400, "INVALID_REQUEST")
 
 	get[records.Produced](w, "POST", "topics/plain/messages", typed)
 	for _, harmless := range []view.NewMessage{
 		{Key: new("a tombstone")},
 		{Value: new("AAAAAAEC"), Encoding: records.EncodingBase64},
-		{Value: new("1"), Headers: []view.NewHeader{{Name: schema.Header(false), Value: new("id")}}},
+		{Value: new("MQ=="), Encoding: records.EncodingBase64, Headers: []view.NewHeader{{Name: schema.Header(false), Value: new("AAAAAAE=")}}},
 		{From: &records.RecordRef{}, Keep: []codec.PayloadPart{codec.PartValue}},
 	} {
 		get[records.Produced](w, "POST", "topics/pay/messages", producing(harmless))
 	}
 
-	w.storeVersion(2, storedEncryptRule)
+	w.storeVersion("pay-value", 2, storedEncryptRule)
 	problem := w.rejected("POST", "topics/pay/messages", typed, 400, "INVALID_REQUEST")
 	if !strings.Contains(problem.Message, "ENCRYPT") || strings.Contains(problem.Message+problem.Hint, "--raw") {
 		t.Errorf("the refusal for a schema that encrypts is %+v", problem)
@@ -86,7 +87,7 @@ func TestAConsoleWithoutARegistryDoesNotBypassTheTopicsSchema(t *testing.T) {
 func TestAUserWhoMayNotReadTheStoredSubjectsIsNotRefused(t *testing.T) {
 	t.Parallel()
 	w := newEnvWithStoredSubjects(t)
-	w.storeVersion(1, "")
+	w.storeVersion("pay-value", 1, "")
 	w.fake.ControlKey(int16(kmsg.Fetch), func(request kmsg.Request) (kmsg.Response, error, bool) {
 		w.fake.KeepControl()
 		fetch := request.(*kmsg.FetchRequest)
@@ -104,7 +105,7 @@ func TestAUserWhoMayNotReadTheStoredSubjectsIsNotRefused(t *testing.T) {
 func TestStoredSubjectsStillApplyWhileTheirTopicIsUnavailable(t *testing.T) {
 	t.Parallel()
 	w := newEnvWithStoredSubjects(t)
-	w.storeVersion(1, "")
+	w.storeVersion("pay-value", 1, "")
 	typed := producing(view.NewMessage{Value: new("1")})
 	w.rejected("POST", "topics/pay/messages", typed, 400, "INVALID_REQUEST")
 
@@ -112,6 +113,7 @@ func TestStoredSubjectsStillApplyWhileTheirTopicIsUnavailable(t *testing.T) {
 		w.fake.KeepControl()
 		return request.ResponseKind(), nil, true
 	})
+	get[records.Produced](w, "POST", "topics/plain/messages", typed)
 	w.rejected("POST", "topics/pay/messages", typed, 400, "INVALID_REQUEST")
 }
 
@@ -123,9 +125,10 @@ func TestANamedTypeIsRefusedOnlyIfTheTopicsSchemaEncrypts(t *testing.T) {
 			"kafka.clusters.0.serde.0.properties.protobufFilesDir="+namedTypeDir,
 			"kafka.clusters.0.serde.0.properties.protobufMessageNameByTopic.pay=shop.Order"))
 		order := producing(view.NewMessage{Value: new(`{"id":7}`)})
-		w.storeVersion(1, "")
+		w.storeVersion("pay-value", 1, "")
+		w.storeVersion("pay-key", 3, storedEncryptRule)
 		get[records.Produced](w, "POST", "topics/pay/messages", order)
-		w.storeVersion(2, storedEncryptRule)
+		w.storeVersion("pay-value", 2, storedEncryptRule)
 		w.rejected("POST", "topics/pay/messages", order, 400, "INVALID_REQUEST")
 	})
 
