@@ -33,8 +33,9 @@ func TestManyOrderedGroups(t *testing.T) {
 			o := batch.NoProducer()
 			o.Codec, o.Level = batch.Zstd, batch.DefaultLevel
 			builder, key, value := batch.NewBuilder(o), make([]byte, load.keyBytes), make([]byte, load.valueBytes)
+			nowMs := time.Now().UnixMilli() // retention would delete old records, 30 seconds after the broker has started
 			for range load.records {
-				builder.Append(1, key, value)
+				builder.Append(nowMs, key, value)
 			}
 			conn := harness.DialWire(t, b.Address)
 			req := &wire.ProduceRequest{Acks: 1, TimeoutMs: 30_000, TopicData: []wire.ProduceRequestTopicProduceData{{
