@@ -131,18 +131,21 @@ var commandRemedies = []remedy{
 		variants: []string{"raise delete.retention.ms there", "Change the value in the source with kafka-configs"},
 		follow: func(s *scene) {
 			local := []string{
-				"--entity-type brokers --entity-default --add-config message.max.bytes=2000000",
-				"--group g --add-config consumer.session.timeout.ms=50000", "--topic t --add-config min.insync.replicas=2",
+				"--entity-type brokers --entity-default --add-config message.max.bytes=2000000", "--topic t --add-config min.insync.replicas=2",
 			}
+			s.do(s.source, "kafka-configs --alter --group g --add-config consumer.session.timeout.ms=50000")
 			for _, change := range local {
 				s.do(s.source, "kafka-configs --alter "+change)
 			}
 			s.source.createTopic("table", 1, "cleanup.policy=compact", "delete.retention.ms=600000")
 			s.dest.expectStatus(`"topic":"table"`)
+			// The source's group configs are copied, unless the destination has its own.
+			s.do(s.dest, "kafka-configs --alter --group g --add-config consumer.session.timeout.ms=55000")
 			s.see(s.dest, "brolga mirror assess FILE", "(?s)group g:.*setting message.max.bytes.*topic t:.*topic table:")
 			for _, change := range local {
 				s.do(s.dest, "kafka-configs --alter "+change)
 			}
+			s.do(s.dest, "brolga group alter g --unset consumer.session.timeout.ms")
 			s.do(s.source, "kafka-configs --alter --topic table --add-config delete.retention.ms=86400000")
 			s.seeNo("brolga mirror assess FILE", "group g:|setting message.max.bytes|topic table:")
 		},
