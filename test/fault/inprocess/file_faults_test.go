@@ -205,9 +205,13 @@ func (s *sweepState) prepare(c *Cluster) {
 		}
 	}
 	c.must(client.Create(lateTopic, replicas))
+	if s.power {
+		// A stale journal must lack writes that its checkpoint has counted. Losing only those of the last five seconds cannot be detected.
+		c.must(s.histories[soloTopic].Write(client, faultsweep.Rounds))
+	}
 	time.Sleep(6 * time.Second) // for compaction and the checkpoints
 	if s.power {                // these records are only in the journal
-		c.must(s.histories[soloTopic].Write(client, faultsweep.Rounds))
+		c.must(s.histories[soloTopic].Write(client, faultsweep.Rounds+1))
 		time.Sleep(300 * time.Millisecond)
 	}
 	s.stop(c)
