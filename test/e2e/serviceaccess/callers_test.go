@@ -78,7 +78,7 @@ func requestsFor(service string) []request {
 	return map[string][]request{
 		"console": {
 			{"GET", messages, ""},
-			{"POST", messages, `{"messages":[{"value":"1"}]}`},
+			{"POST", messages, `{"messages":[{"value":"AAAAAAEC","encoding":"base64"}]}`},
 			{"POST", "/api/v1/clusters", `{"name":"` + strings.ToLower(rand.Text()) + `","bootstrapServers":["127.0.0.1:1"]}`},
 		},
 		"registry": {
