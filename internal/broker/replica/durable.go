@@ -64,8 +64,8 @@ func (p *Partition) ackedEnd() int64 {
 	return p.log.DurableEnd()
 }
 
-// SyncSoon makes the leader's log durable, and then advances the high watermark. Followers are notified first, so that all disks sync
-// in parallel.
+// SyncSoon requests a sync of the leader's log without waiting for it, and has the high watermark advance once the log is durable. It does
+// nothing with log.durability=os. Callers notify the followers first, so that all disks sync in parallel.
 func (p *Partition) SyncSoon() {
 	flusher := p.topic.set.flusher()
 	if flusher == nil {

@@ -34,7 +34,8 @@ type storedSubjects struct {
 	keyRuleErr, valueRuleErr error
 }
 
-// findStoredSubjects reads the registry's records if the cluster has no registry. A user who cannot read them sees no subjects.
+// findStoredSubjects looks for a topic's subjects in _schemas if the console has no registry for the cluster. It misses those that the
+// user may not read, or that it does not reach within codec.PageWait.
 func (k *cluster) findStoredSubjects(ctx context.Context, topic string) storedSubjects {
 	meta, err := k.Metadata(ctx)
 	if err != nil || k.Records.Registry != nil || meta.Topics[records.SchemasTopic] == nil {

@@ -20,7 +20,8 @@ type TopicSubjects struct {
 // NewTopicSubjects returns a TopicSubjects that has seen no records.
 func NewTopicSubjects(topic string) TopicSubjects { return TopicSubjects{topic, New()} }
 
-// Apply takes the next record. It retains only those whose key has the topic's name, and those that may lead a reference to a rule.
+// Apply takes the next record. It retains only those whose key has the topic's name, and those with rules or references, which
+// checkRules may have to follow.
 func (t TopicSubjects) Apply(record *kgo.Record) {
 	mayLeadToRule := bytes.Contains(record.Value, []byte(`"ruleSet":{`)) || bytes.Contains(record.Value, []byte(`"references":[{`))
 	if mayLeadToRule || bytes.Contains(record.Key, []byte(t.topic+"-")) {
