@@ -120,13 +120,20 @@ async function send(kafka, _props, [topic]) {
   await producer.disconnect()
 }
 
+// KafkaJS restarts a consumer after a temporary error, as when the group coordinator of a new cluster is still loading.
+function onFatalCrash(consumer, reject) {
+  consumer.on(consumer.events.CRASH, ({ payload }) => {
+    if (!payload.restart) reject(payload.error)
+  })
+}
+
 async function consume(kafka, props, [count, group, ...topics]) {
   const consumer = kafka.consumer({ groupId: group === '-' ? `reader-${process.pid}` : group, maxBytes: 32 << 20, maxBytesPerPartition: 8 << 20 })
   await consumer.connect()
   await consumer.subscribe({ topics, fromBeginning: props['auto.offset.reset'] !== 'latest' })
   let left = Number(count)
   await new Promise((resolve, reject) => {
-    consumer.on(consumer.events.CRASH, e => reject(e.payload.error))
+    onFatalCrash(consumer, reject)
     consumer.run({
       eachMessage: async ({ topic, partition, message: m }) => {
         if (left-- > 0) say(show(topic, partition, m))
@@ -144,7 +151,7 @@ async function transform(kafka, props, [count, group, source, target, transactio
   await consumer.subscribe({ topics: [source], fromBeginning: true })
   let left = Number(count)
   await new Promise((resolve, reject) => {
-    consumer.on(consumer.events.CRASH, e => reject(e.payload.error))
+    onFatalCrash(consumer, reject)
     consumer.run({
       autoCommit: false,
       eachBatch: async ({ batch: { topic, partition, messages }, resolveOffset }) => {
