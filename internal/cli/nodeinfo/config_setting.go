@@ -32,6 +32,8 @@ type Setting struct {
 	Sensitive bool   `json:"sensitive,omitempty"`
 	// Update is the key's update mode: read-only (needs a restart), per-broker or cluster-wide.
 	Update string `json:"update,omitempty"`
+	// OwnDefault is set if brolga has another default than Kafka. It applies instead of a Value whose Source is the default.
+	OwnDefault string `json:"brolgaDefault,omitempty"`
 }
 
 // Text returns the value as it is printed.
@@ -57,7 +59,7 @@ func (s *Setting) addDefinition() {
 	if !known {
 		return
 	}
-	s.Default, s.Update = d.Default, d.Update.String()
+	s.Default, s.Update, s.OwnDefault = d.Default, d.Update.String(), config.OwnDefault(base)
 }
 
 // BrokerSettings returns the effective configuration of a running broker.

@@ -58,7 +58,7 @@ var groupCoordinatorKeys = []Def{
 	{Name: "offsets.commit.timeout.ms", Type: Int, Default: "5000", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: High,
 		Doc: "Timeout in milliseconds for replicating an offset commit."},
 	{Name: "offsets.load.buffer.size", Type: Int, Default: "5242880", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: High,
-		Doc: "Read buffer size in bytes for loading a partition of the offsets topic."},
+		Doc: "Read buffer size in bytes for loading a partition of the offsets topic; 1048576 if not set."},
 	{Name: "offsets.retention.check.interval.ms", Type: Long, Default: "600000", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: High,
 		Doc: "Interval in milliseconds between checks for expired offsets."},
 	{Name: "offsets.retention.minutes", Type: Int, Default: "10080", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: High,

@@ -47,7 +47,7 @@ var remoteKeys = []Def{
 		Importance: Medium, Update: ClusterWide,
 		Doc: "Number of concurrent follower lookups of the highest uploaded offset."},
 	{Name: "remote.log.manager.task.interval.ms", Type: Long, Default: "30000", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: Low,
-		Doc: "Interval in milliseconds between runs of the task that uploads and expires segments. Unless it is set, brolga uses 1000."},
+		Doc: "Interval in milliseconds between runs of the task that uploads and expires segments; 1000 if not set."},
 	{Name: "remote.log.manager.task.retry.backoff.max.ms", Type: Long, Default: "30000", Rule: Rule{Kind: AtLeast, Min: 1},
 		Importance: Low, Internal: true,
 		Doc: "Maximum backoff before a failed remote log task is retried."},

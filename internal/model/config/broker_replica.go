@@ -25,7 +25,7 @@ var replicaKeys = []Def{
 	{Name: "replica.selector.class", Type: String, Null: true, Importance: Medium,
 		Doc: "Selector of the replica that consumers fetch from: LeaderSelector or RackAwareReplicaSelector."},
 	{Name: "replica.socket.receive.buffer.bytes", Type: Int, Default: "65536", Importance: High,
-		Doc: "SO_RCVBUF of a follower's connections."},
+		Doc: "SO_RCVBUF of a follower's connections; if -1 or not set, the operating system tunes it."},
 	{Name: "replica.socket.timeout.ms", Type: Int, Default: "30000", Importance: High,
 		Doc: "Socket timeout in milliseconds for connections from a follower to its leader."},
 }

@@ -75,7 +75,7 @@ var shareKeys = []Def{
 		Importance: Low, Internal: true,
 		Doc: "Interval in milliseconds at which the state of inactive share partitions is written as a snapshot."},
 	{Name: "share.coordinator.load.buffer.size", Type: Int, Default: "5242880", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: High,
-		Doc: "Read buffer size in bytes for loading a partition of the share state topic."},
+		Doc: "Read buffer size in bytes for loading a partition of the share state topic; 1048576 if not set."},
 	{Name: "share.coordinator.snapshot.update.records.per.snapshot", Type: Int, Default: "500",
 		Rule: Rule{Kind: Between, Min: 0, Max: 500}, Importance: Medium,
 		Doc: "Number of share state updates written between snapshots."},

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -39,17 +38,13 @@ const referenceHead = `# Configuration reference
 
 <!-- Generated from internal/model/config by: make test PKG=internal/model/config RUN=TestReference ARGS=-update -->
 
-The keys are Apache Kafka's, unless they are marked as specific to brolga. The defaults are brolga's. A few differ from Kafka's, notably
-those of ` + "`broker.session.timeout.ms`" + ` and ` + "`default.replication.factor`" + `.
+The keys are Apache Kafka's, unless they are marked as specific to brolga. The defaults are brolga's. Some differ from Kafka's, such as
+that of ` + "`broker.session.timeout.ms`" + `. Their descriptions say so, because DescribeConfigs usually reports Kafka's.
 [Configuration](../operate/configuration.md) explains how to set them.
 
 The **Update** column shows how to change a key: *restart* requires a restart, *broker* can be set per broker,
 *listener* can be set per broker with the prefix ` + "`listener.name.<listener>.`" + ` of a listener with TLS,
 and *cluster* can be set per broker or cluster-wide. Apply dynamic updates with ` + "`kafka-configs`" + `.
-
-Some delays, timeouts and buffer sizes apply only when they are set explicitly, such as
-` + "`controller.quorum.append.linger.ms`" + `. Otherwise brolga waits for less time than Kafka's default,
-which DescribeConfigs still reports.
 
 [Brokers and controllers](#brokers-and-controllers) ·
 [Topics](#topics) ·
@@ -91,13 +86,11 @@ func reference() string {
 }
 
 func defaultOf(d config.Def) string {
-	// A definition has Kafka's default, which DescribeConfigs reports. Its description says what brolga uses instead.
-	if effective := regexp.MustCompile(`; (\d+) if not set|brolga uses (\d+)`).FindStringSubmatch(d.Doc); effective != nil {
-		return "`" + effective[1] + effective[2] + "`"
-	}
-	switch {
-	case !d.Null && regexp.MustCompile(`If no node sets it|The default is half|If not set,|-1 or not set`).MatchString(d.Doc):
-		return "automatic"
+	switch own := config.OwnDefault(d.Name); {
+	case own == config.AutomaticDefault:
+		return own
+	case own != "":
+		return "`" + own + "`"
 	case d.Required:
 		return "required"
 	case d.Null:

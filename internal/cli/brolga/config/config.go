@@ -153,6 +153,9 @@ func printSettings(env *process.Env, all []nodeinfo.Setting) {
 		if setting.Note != "" {
 			source += " (" + setting.Note + ")"
 		}
+		if setting.OwnDefault != "" && !setting.Changed() {
+			source += " (in brolga: " + setting.OwnDefault + ")"
+		}
 		env.Outf("%-*s  %-*s  %s\n", nameWidth, setting.Name, valueWidth, setting.Text(), source)
 	}
 }

@@ -44,6 +44,20 @@ func checkSetting(t *testing.T, s nodeinfo.Setting, value, source, from string) 
 	}
 }
 
+func TestConfigNamesBrolgasOwnDefaults(t *testing.T) {
+	file := clitest.WriteProperties(t, "process.roles=broker,controller\nnode.id=7\nbroker.heartbeat.interval.ms=700\n")
+	for key, want := range map[string]string{
+		"broker.session.timeout.ms":    "9000  default (in brolga: 3000)\n",
+		"default.replication.factor":   "1  default (in brolga: automatic)\n",
+		"broker.heartbeat.interval.ms": "700  file " + file + "\n",
+		"log.retention.bytes":          "-1  default\n",
+	} {
+		if _, text, _ := clitest.RunOwnCommand(t, runConfig, nil, file, "--name", key); !strings.Contains(text, key+"  "+want) {
+			t.Errorf("the output for %s lacks %q:\n%s", key, want, text)
+		}
+	}
+}
+
 func TestConfigFromFile(t *testing.T) {
 	file := clitest.WriteProperties(t, "process.roles=broker,controller\nnode.id=7\nlog.retention.hours=5\nnum.partitions=2\n"+
 		"config.providers=env\nconfig.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n"+
