@@ -139,6 +139,7 @@ var arguments = map[string]string{
 	"user delete":          "made --yes" + bootstrap,
 	"user list":            bootstrap,
 	"user set-password":    "made --password-file DIR/s.avsc" + bootstrap,
+	"work":                 "workers t --from-beginning" + bootstrap + " -- true",
 }
 
 // exempt matches the commands that are servers, need no cluster, or are variants of the console producer and consumer.
