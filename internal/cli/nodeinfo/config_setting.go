@@ -32,7 +32,7 @@ type Setting struct {
 	Sensitive bool   `json:"sensitive,omitempty"`
 	// Update is the key's update mode: read-only (needs a restart), per-broker or cluster-wide.
 	Update string `json:"update,omitempty"`
-	// OwnDefault is set if brolga has another default than Kafka. It applies instead of a Value whose Source is the default.
+	// OwnDefault is brolga's default if it differs from Default, which is Kafka's.
 	OwnDefault string `json:"brolgaDefault,omitempty"`
 }
 

@@ -3,7 +3,7 @@ package config
 // AutomaticDefault stands for a default that is not one fixed value. The key's description explains it.
 const AutomaticDefault = "automatic"
 
-// OwnDefault returns what applies while a broker key is not set, or "" if that is the key's Def.Default.
+// OwnDefault returns what applies while a broker key and its related keys are not set, or "" if that is the key's Def.Default.
 //
 // Def.Default is Kafka's default, because DescribeConfigs reports it and tools expect it. The component that reads one of these keys
 // checks Static.IsSet and has its own default.
@@ -29,10 +29,11 @@ var ownDefaults = map[string]string{
 	"offsets.load.buffer.size":                                    "1048576",
 	"queued.max.request.bytes":                                    AutomaticDefault,
 	"remote.log.manager.task.interval.ms":                         "1000",
+	"replica.fetch.response.max.bytes":                            AutomaticDefault,
 	"replica.socket.receive.buffer.bytes":                         AutomaticDefault,
 	"replication.quota.window.num":                                AutomaticDefault,
 	"share.coordinator.load.buffer.size":                          "1048576",
-	"socket.connection.setup.timeout.max.ms":                      AutomaticDefault,
+	"socket.connection.setup.timeout.max.ms":                      "unused",
 	"socket.connection.setup.timeout.ms":                          "1000",
 	"socket.listen.backlog.size":                                  AutomaticDefault,
 	"socket.receive.buffer.bytes":                                 AutomaticDefault,

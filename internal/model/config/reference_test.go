@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode"
 
 	"github.com/brolga-io/brolga/internal/model/config"
 )
@@ -87,7 +88,7 @@ func reference() string {
 
 func defaultOf(d config.Def) string {
 	switch own := config.OwnDefault(d.Name); {
-	case own == config.AutomaticDefault:
+	case strings.ContainsFunc(own, unicode.IsLetter):
 		return own
 	case own != "":
 		return "`" + own + "`"

@@ -153,8 +153,8 @@ func printSettings(env *process.Env, all []nodeinfo.Setting) {
 		if setting.Note != "" {
 			source += " (" + setting.Note + ")"
 		}
-		if setting.OwnDefault != "" && !setting.Changed() {
-			source += " (in brolga: " + setting.OwnDefault + ")"
+		if setting.OwnDefault != "" && !setting.Changed() && setting.Text() == setting.Default {
+			source += " (brolga's default: " + setting.OwnDefault + ")"
 		}
 		env.Outf("%-*s  %-*s  %s\n", nameWidth, setting.Name, valueWidth, setting.Text(), source)
 	}

@@ -47,8 +47,8 @@ func checkSetting(t *testing.T, s nodeinfo.Setting, value, source, from string) 
 func TestConfigNamesBrolgasOwnDefaults(t *testing.T) {
 	file := clitest.WriteProperties(t, "process.roles=broker,controller\nnode.id=7\nbroker.heartbeat.interval.ms=700\n")
 	for key, want := range map[string]string{
-		"broker.session.timeout.ms":    "9000  default (in brolga: 3000)\n",
-		"default.replication.factor":   "1  default (in brolga: automatic)\n",
+		"broker.session.timeout.ms":    "9000  default (brolga's default: 3000)\n",
+		"default.replication.factor":   "1  default (brolga's default: automatic)\n",
 		"broker.heartbeat.interval.ms": "700  file " + file + "\n",
 		"log.retention.bytes":          "-1  default\n",
 	} {
