@@ -343,10 +343,9 @@ func DecodedOf(part codec.Part) Decoded {
 	return Decoded{Text: part.Text, Deserializer: part.Format, Schema: part.Framed.Identity(), Exact: part.Framed.Editable}
 }
 
-// NewRedrive returns a job for the selected dead letters, without a budget. The Records and Search of opts must be empty. Each job
-// of a reader covers the same offsets.
+// NewRedrive returns a job for the selected dead letters. The Records and Search of opts must be empty. Each job of a
+// reader covers the same offsets.
 func (r *Reader) NewRedrive(ctx context.Context, opts RedriveOptions) *redriveJob {
 	r.warnOfOpenTransactions(ctx)
-	opts.Budget = noBudget
 	return r.plan.NewRedrive(ctx, opts)
 }

@@ -28,7 +28,8 @@ type RedriveOptions struct {
 	Redrive
 	To     string // the destination of all records, or "" for their original topics
 	DryRun bool
-	Budget Budget
+	// MaxSorted limits the memory of a job, unless it is 0. If more letters are selected, they are sorted and sent this many at a time.
+	MaxSorted int
 	// MustTrack makes the job fail with ErrUntrackable instead of sending records that a later redrive would send again.
 	MustTrack bool
 	// Progress is called a few times per second. An error ends the job.
@@ -88,20 +89,33 @@ func (j *redriveJob) Run() (err error) {
 	}
 
 	if len(j.opts.Records) > 0 {
-		err = j.runChosen()
+		err = j.selectChosen()
 	} else {
-		err = j.runAll()
+		err = j.selectAll()
 	}
 	if err != nil {
 		return err
 	}
+	if err := j.sendSelected(); err != nil {
+		return err
+	}
 
 	warnings = append(warnings, j.warnings...)
-	if j.saveErr != nil {
+	switch fits := j.log.fits(); {
+	case j.saveErr != nil:
 		f, _ := failure.Explain(j.saveErr)
 		warnings = append(warnings, "Failed to save the redrive progress: "+f.Message)
-	} else if !j.log.whole {
+	case !fits && j.opts.MustTrack:
+		return j.untrackable(failure.Invalid("", "The selected records are too scattered: a partition has room for about 2,000 gaps."))
+	case !fits:
 		warnings = append(warnings, "Too many individual records were redriven to track all of them.")
+	case j.overflowed:
+		warnings = append(warnings, "The original order of these records is too far from their order in this topic to track all progress. "+
+			"If the redrive is interrupted, the next one may repeat records.")
+	}
+	if j.split {
+		warnings = append(warnings, fmt.Sprintf("The records are put in their original order only %d at a time. "+
+			"To order all of them, use brolga redrive.", j.opts.MaxSorted))
 	}
 	if j.opts.DryRun && len(j.targets) > 0 {
 		warnings = append(warnings, "Every group that reads a destination topic receives these records, even if it has already processed them.")
@@ -121,8 +135,11 @@ func (j *redriveJob) Result() RedriveEnd {
 // Incomplete returns an error if the finished job has skipped records that might have been selected.
 func (j *redriveJob) Incomplete() error { return j.incomplete }
 
-// redriveJob produces dead letters back to their original topics. Delivery is at least once: progress is committed after
-// each batch, so a batch interrupted by a lost connection or a broker failure may be produced again.
+// redriveJob produces dead letters back to their original topics. It reads them twice: to select and sort their positions, and to send
+// them. It has no time limit, because nothing can be sent before the last letter has been seen.
+//
+// Delivery is at least once: progress is committed after each batch, so a batch interrupted by a lost connection or a broker failure may be
+// produced again.
 type redriveJob struct {
 	ctx      context.Context
 	plan     *Plan
@@ -134,6 +151,10 @@ type redriveJob struct {
 
 	cache       map[recordPosition]*kgo.Record // see read
 	cachedBytes int
+
+	selected   letterOrder // the letters that have yet to be sent
+	split      bool        // more than MaxSorted letters were selected
+	overflowed bool        // a dry run has found that the log would not fit after some batch
 
 	batch       []letter
 	batchBytes  int
@@ -150,9 +171,8 @@ type redriveJob struct {
 
 // letter pairs the position of a dead letter with the record to produce to its original topic.
 type letter struct {
-	partition int32
-	offset    int64
-	restored  *kgo.Record
+	letterPosition
+	restored *kgo.Record
 }
 
 // Maximum number of records and bytes in a batch.
@@ -161,8 +181,8 @@ const (
 	redriveBatchBytes = 8 << 20
 )
 
-// runChosen redrives the records that the options list, once each and in the order of the dead-letter topic.
-func (j *redriveJob) runChosen() error {
+// selectChosen selects the records that the options list, once each and in the order of the dead-letter topic.
+func (j *redriveJob) selectChosen() error {
 	chosen := slices.Compact(slices.SortedFunc(slices.Values(j.opts.Records), func(a, b RecordRef) int {
 		return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Offset, b.Offset))
 	}))
@@ -173,51 +193,79 @@ func (j *redriveJob) runChosen() error {
 		if err != nil {
 			return err
 		}
-		if err := j.add(r); err != nil {
+		if err := j.selectLetter(r); err != nil {
 			return err
-		}
-	}
-	return j.flush()
-}
-
-// runAll redrives the records that a scan of the plan selects.
-func (j *redriveJob) runAll() error {
-	scan := j.plan.Scan(j.opts.Budget)
-	scan.expand = j.withPayload
-	j.progress.Total = scan.Progress.Total
-	if err := scan.Run(j.ctx, j.add); err != nil {
-		return err
-	}
-	if err := j.flush(); err != nil {
-		return err
-	}
-	j.warnings, j.incomplete = scan.Warnings(), scan.incomplete()
-	if !scan.Progress.Complete {
-		return &failure.Error{
-			Status: 503, Code: failure.CodeTimedOut, Message: fmt.Sprintf("Stopped after %s.", wording.Count(int(j.progress.Seen), "record")),
-			Hint: "Run the redrive again to continue where it stopped.",
 		}
 	}
 	return nil
 }
 
-// add adds a dead letter to the batch, and sends the batch if it is full.
-func (j *redriveJob) add(record *kgo.Record) error {
-	j.progress.Seen++
-	// If nothing is filtered out, the offsets between the previous record and this one have no record to redrive.
-	unfiltered := len(j.opts.Records) == 0 && j.plan.Filter == nil && j.plan.Query.Until == nil
-	if unfiltered {
-		// Transaction markers and compaction leave gaps, each of which would otherwise take up room in the log.
-		j.log.redriven[record.Partition].AddRange(j.nextOffsets[record.Partition], record.Offset)
-		j.nextOffsets[record.Partition] = record.Offset + 1
+// selectAll selects the records that a scan of the plan finds.
+func (j *redriveJob) selectAll() error {
+	scan := j.plan.Scan(noBudget)
+	scan.expand = j.withPayload
+	j.progress.Total = scan.Progress.Total
+	err := scan.Run(j.ctx, j.selectLetter)
+	j.warnings, j.incomplete = scan.Warnings(), scan.incomplete()
+	return err
+}
+
+// selectLetter selects a dead letter, unless it has already been redriven. The letters of a partition must come in offset order.
+func (j *redriveJob) selectLetter(record *kgo.Record) error {
+	from := record.Offset
+	// If nothing is filtered out, the offsets between the previous record and this one have no record to redrive. Transaction markers and
+	// compaction leave such gaps, each of which would otherwise take up room in the log.
+	if len(j.opts.Records) == 0 && j.plan.Filter == nil && j.plan.Query.Until == nil {
+		from, j.nextOffsets[record.Partition] = j.nextOffsets[record.Partition], record.Offset+1
 	}
 
 	if !j.opts.Again && j.log.Has(record.Partition, record.Offset) {
+		j.log.redriven[record.Partition].AddRange(from, record.Offset)
+		j.progress.Seen++
 		j.progress.Before++
+		return j.report()
+	}
+
+	if j.opts.MaxSorted > 0 && len(j.selected.turns) == j.opts.MaxSorted {
+		j.split = true
+		if err := j.sendSelected(); err != nil {
+			return err
+		}
+	}
+	j.selected.add(record, from)
+	return j.report()
+}
+
+// sendSelected sends the selected letters in their original order.
+func (j *redriveJob) sendSelected() error {
+	order := j.selected
+	j.selected, j.batchBytes = letterOrder{}, 0
+	order.sort()
+
+	for len(order.turns) > 0 {
+		positions := order.take()
+		loaded, err := j.load(positions)
+		if err != nil {
+			return err
+		}
+		for _, at := range positions {
+			if err := j.send(at, loaded[at]); err != nil {
+				return err
+			}
+		}
+	}
+	return j.flush()
+}
+
+// send adds a dead letter to the batch, and sends the batch if it is full. record is nil if it no longer exists.
+func (j *redriveJob) send(at letterPosition, record *kgo.Record) error {
+	j.progress.Seen++
+	if record == nil {
+		j.countFailure(failure.NotFound("The dead letter was deleted during the redrive."))
 	} else if restored, err := j.restore(record); err != nil {
 		j.countFailure(err)
 	} else {
-		j.batch = append(j.batch, letter{partition: record.Partition, offset: record.Offset, restored: restored})
+		j.batch = append(j.batch, letter{at, restored})
 		j.batchBytes += RecordBytes(restored)
 	}
 
@@ -226,7 +274,11 @@ func (j *redriveJob) add(record *kgo.Record) error {
 			return err
 		}
 	}
+	return j.report()
+}
 
+// report calls Progress if that is due.
+func (j *redriveJob) report() error {
 	if now := j.plan.rw.Now(); now.Sub(j.reported) >= reportEvery {
 		j.reported = now
 		return j.opts.Progress(j.currentProgress())
@@ -390,9 +442,10 @@ func (j *redriveJob) flush() error {
 	if j.writer == nil { // a dry run
 		for _, l := range batch {
 			j.countSent(l)
-			j.log.add(l.partition, l.offset)
+			j.log.add(l.letterPosition)
 		}
-		return j.checkTracking()
+		j.overflowed = j.overflowed || !j.log.fits()
+		return j.ctx.Err()
 	}
 
 	if j.opts.MustTrack && j.progress.Sent == 0 { // find out whether commits succeed before anything is sent
@@ -415,7 +468,7 @@ func (j *redriveJob) flush() error {
 			continue
 		}
 		j.countSent(l)
-		j.log.add(l.partition, l.offset)
+		j.log.add(l.letterPosition)
 	}
 
 	err := j.log.save(j.ctx)
@@ -427,20 +480,10 @@ func (j *redriveJob) flush() error {
 	if j.writer.broken != nil {
 		return ExplainProduceError(firstErr) // the remaining batches would fail too
 	}
-	return cmp.Or(j.checkTracking(), j.ctx.Err())
-}
-
-// checkTracking enforces MustTrack after a batch.
-func (j *redriveJob) checkTracking() error {
-	switch {
-	case !j.opts.MustTrack:
-		return nil
-	case j.saveErr != nil:
+	if j.opts.MustTrack && j.saveErr != nil {
 		return j.untrackable(j.saveErr)
-	case !j.log.fits():
-		return j.untrackable(failure.Invalid("", "The selected records are too scattered: a partition has room for about 2,000 gaps."))
 	}
-	return nil
+	return j.ctx.Err()
 }
 
 // ErrUntrackable is the failure of a redrive that cannot read or save which records have been redriven.
@@ -462,7 +505,7 @@ func (j *redriveJob) untrackable(err error) error {
 func (j *redriveJob) countSent(l letter) {
 	const maxTargets = 100
 	j.progress.Sent++
-	if _, known := j.targets[l.restored.Topic]; known || len(j.targets) < maxTargets || j.opts.Budget == noBudget {
+	if _, known := j.targets[l.restored.Topic]; known || len(j.targets) < maxTargets || j.opts.MaxSorted == 0 {
 		j.targets[l.restored.Topic]++
 	}
 }

@@ -1,9 +1,15 @@
 package records
 
 import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
 )
 
 const (
@@ -50,4 +56,41 @@ func (j *redriveJob) read(topic *clusterinfo.Topic, partition int32, offset int6
 		j.batchBytes += size // the records of a fetch share a buffer, which one letter in the batch keeps in memory
 	}
 	return found[0], nil
+}
+
+// load reads selected letters, except those that no longer exist. It goes through the dead-letter topic once, whatever their order.
+func (j *redriveJob) load(positions []letterPosition) (map[letterPosition]*kgo.Record, error) {
+	topic := j.plan.Topic
+	reader := j.plan.rw.Reader(topic, int32(topic.PartitionMemory()/4))
+	reader.Patience = cmp.Or(j.plan.patience, jobPatience)
+
+	loaded := make(map[letterPosition]*kgo.Record, len(positions))
+	var fetched []*kgo.Record
+	for _, at := range slices.SortedFunc(slices.Values(positions), letterPosition.compare) {
+		i := slices.IndexFunc(fetched, func(r *kgo.Record) bool { return r.Partition == at.partition && r.Offset == at.offset })
+		if i >= 0 {
+			fetched = fetched[i:]
+		} else if next, err := readFrom(j.ctx, reader, topic, at.partition, at.offset); err == nil {
+			fetched = next
+		} else if f, _ := failure.Explain(err); f.Code == failure.CodeNotFound {
+			continue
+		} else {
+			return nil, cmp.Or(j.ctx.Err(), err)
+		}
+		loaded[at] = detach(fetched[0])
+	}
+	return loaded, nil
+}
+
+// detach returns a copy of what restore needs of a record. Unlike the record and its Context, it does not keep the buffer of its fetch in
+// memory.
+func detach(record *kgo.Record) *kgo.Record {
+	detached := &kgo.Record{
+		Key: bytes.Clone(record.Key), Value: bytes.Clone(record.Value), Timestamp: record.Timestamp, Attrs: record.Attrs,
+		Headers: make([]kgo.RecordHeader, len(record.Headers)),
+	}
+	for i, h := range record.Headers {
+		detached.Headers[i] = kgo.RecordHeader{Key: strings.Clone(h.Key), Value: bytes.Clone(h.Value)}
+	}
+	return detached
 }

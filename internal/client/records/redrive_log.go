@@ -29,7 +29,6 @@ type RedriveLog struct {
 	lock     *redriveLock                  // nil if it is not held
 	redriven map[int32]*deadletter.Offsets // by partition
 	dirty    map[int32]bool                // the partitions to save
-	whole    bool                          // false if the offset metadata had to be truncated
 }
 
 // RedriveGroup returns the name of the group that stores a topic's redrive progress.
@@ -52,7 +51,7 @@ func awaitCoordinator(ctx context.Context, request func(context.Context) error) 
 // LoadRedriveLog fetches the redrive progress of the partitions of the plan. The result is usable even after an error.
 func (p *Plan) LoadRedriveLog(ctx context.Context) (*RedriveLog, error) {
 	topic, bounds := p.Topic, p.Bounds
-	log := &RedriveLog{rw: p.rw, topic: topic, redriven: map[int32]*deadletter.Offsets{}, dirty: map[int32]bool{}, whole: true}
+	log := &RedriveLog{rw: p.rw, topic: topic, redriven: map[int32]*deadletter.Offsets{}, dirty: map[int32]bool{}}
 
 	var responses kadm.OffsetResponses
 	err := awaitCoordinator(ctx, func(ctx context.Context) (err error) {
@@ -94,19 +93,19 @@ func (l *RedriveLog) Has(partition int32, offset int64) bool {
 	return l.redriven[partition].Has(offset)
 }
 
-func (l *RedriveLog) add(partition int32, offset int64) {
-	l.redriven[partition].Add(offset)
-	l.dirty[partition] = true
+func (l *RedriveLog) add(sent letterPosition) {
+	l.redriven[sent.partition].AddRange(sent.from, sent.offset+1)
+	l.dirty[sent.partition] = true
 }
 
 // fits reports whether the offset metadata has room for all offsets.
 func (l *RedriveLog) fits() bool {
-	for partition := range l.dirty {
-		if _, whole := l.redriven[partition].Metadata(); !whole {
+	for _, offsets := range l.redriven {
+		if _, whole := offsets.Metadata(); !whole {
 			return false
 		}
 	}
-	return l.whole
+	return true
 }
 
 // save commits the offsets added since the last save. It ignores cancellation of ctx, because the records have already
@@ -122,8 +121,7 @@ func (l *RedriveLog) save(ctx context.Context) error {
 
 	topic := kmsg.OffsetCommitRequestTopic{Topic: l.topic.Name, TopicID: l.topic.ID}
 	for partition := range l.dirty {
-		text, whole := l.redriven[partition].Metadata()
-		l.whole = l.whole && whole
+		text, _ := l.redriven[partition].Metadata() // what does not fit now may fit once gaps have been filled
 		offset := kmsg.NewOffsetCommitRequestTopicPartition()
 		offset.Partition, offset.Offset, offset.Metadata = partition, l.redriven[partition].Next, &text
 		topic.Partitions = append(topic.Partitions, offset)

@@ -39,8 +39,7 @@ func (f *fixture) tryRedrive(o records.RedriveOptions) (records.RedriveEnd, erro
 	if err != nil {
 		return records.RedriveEnd{}, err
 	}
-	o.Budget = records.LongBudget
-	o.Progress = func(records.RedriveProgress) error { return nil }
+	o.Progress = ignoreProgress
 	job := p.NewRedrive(f.t.Context(), o)
 	err = job.Run()
 	return job.Result(), err
@@ -116,7 +115,7 @@ func TestRedrive(t *testing.T) {
 	}
 }
 
-// With an authorizer, the dead letters of a share group only point to their records.
+// The dead letters of a share group that does not copy its records only point to them.
 func TestRedriveOfDeadLettersWithoutAPayload(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -57,7 +57,7 @@ type Budget struct {
 	Bytes int64
 }
 
-// Budgets for a scan whose caller waits for the result, for one that reports its progress, and for a command.
+// Budgets for a scan whose caller waits for the result, for one that reports its progress, and for a command or a redrive.
 var (
 	ShortBudget = Budget{Time: 5 * time.Second, Bytes: 256 << 20}
 	LongBudget  = Budget{Time: 10 * time.Minute, Bytes: 64 << 30}

@@ -84,7 +84,7 @@ func deadLetter(r *kgo.Record, d records.Decoder, redriven *records.RedriveLog) 
 
 // redrive produces dead letters back to their original topics.
 func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) error {
-	const maxRecords = 1000
+	const maxRecords, maxSorted = 1000, 2_000_000
 	if len(in.Records) > maxRecords {
 		return failure.Invalid("records", fmt.Sprintf("At most %d records can be selected.", maxRecords))
 	}
@@ -97,7 +97,7 @@ func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) 
 	}
 
 	report := func(now records.RedriveProgress) error { return write(view.RedriveEvent{Progress: &now}) }
-	job := plan.NewRedrive(c, records.RedriveOptions{Redrive: in, DryRun: c.DryRun, Budget: records.LongBudget, Progress: report})
+	job := plan.NewRedrive(c, records.RedriveOptions{Redrive: in, DryRun: c.DryRun, MaxSorted: maxSorted, Progress: report})
 	if err := job.Run(); err != nil {
 		return err
 	}

@@ -70,7 +70,7 @@ func TestOffsetsAreASet(t *testing.T) {
 		o, want := &Offsets{}, map[int64]bool{}
 		for range random.IntN(60) {
 			at := random.Int64N(80)
-			o.Add(at)
+			o.AddRange(at, at+1)
 			want[at] = true
 		}
 		text, whole := o.Metadata()
@@ -89,7 +89,7 @@ func TestOffsetsAreASet(t *testing.T) {
 func TestTooManyOffsetsForTheMetadata(t *testing.T) {
 	o := &Offsets{}
 	for i := range int64(10_000) {
-		o.Add(2*i + 1)
+		o.AddRange(2*i+1, 2*i+2)
 	}
 	text, whole := o.Metadata()
 	if whole || len(text) > MaxMetadata {

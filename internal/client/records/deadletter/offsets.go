@@ -33,9 +33,6 @@ func (o *Offsets) Has(offset int64) bool {
 	return ok || offset < o.Next
 }
 
-// Add adds an offset.
-func (o *Offsets) Add(offset int64) { o.add(offsetRange{offset, offset}) }
-
 // AddRange adds the offsets [from, to).
 func (o *Offsets) AddRange(from, to int64) {
 	if from < to {
