@@ -204,6 +204,10 @@ type MirrorConfig struct {
 	Name  string `json:"name"`
 	Key   string `json:"key"`
 	Value string `json:"value"`
+	// Overwrite lets the config replace a value that this cluster has, and with Unset it removes that value instead. An older controller
+	// ignores both, and reports that this cluster's value wins.
+	Overwrite bool `json:"overwrite,omitempty"`
+	Unset     bool `json:"unset,omitempty"`
 }
 
 // MirrorAdoption is the result of AdoptConfigs.
@@ -213,7 +217,7 @@ type MirrorAdoption struct {
 	Reasons []string `json:"reasons"`
 }
 
-// AdoptConfigs sets the configs that are valid and have no value in this cluster yet.
+// AdoptConfigs sets the configs that are valid, and that have no value in this cluster yet or may overwrite it.
 func (c MirrorClient) AdoptConfigs(q MirrorConfigs) (result MirrorAdoption, err error) {
 	err = c.Call(mirrorConfigsOperation, q, &result)
 	return result, err

@@ -32,20 +32,29 @@ func (d *decision) adoptMirrorConfigs(broker int32, req MirrorConfigs) (MirrorAd
 		if resource := (metadata.Resource{Type: c.Type, Name: c.Name}); resource != alt.resource {
 			alt = newAlteration(resource, d.image.Config(c.Type, c.Name))
 		}
+
+		before, after := (*string)(nil), &c.Value
+		if c.Unset {
+			after = nil
+		}
 		if local, set := alt.old[c.Key]; set {
-			if local != c.Value {
-				reasons[i] = fmt.Sprintf("this cluster's %s=%s wins", c.Key, local)
+			before = &local
+			if !c.Unset && local == c.Value {
+				continue
 			}
-			continue
+			if !c.Overwrite {
+				reasons[i] = fmt.Sprintf("this cluster's %s=%s wins", c.Key, local)
+				continue
+			}
 		}
 
 		// Each config is checked together with those accepted so far, so that an invalid one does not take the others with it.
-		alt.set(c.Key, &c.Value)
+		alt.set(c.Key, after)
 		if apiErr := cmp.Or(d.checkExists(alt.resource), d.checkAlteration(d.caller, alt), d.admitConfigs(alt)); apiErr != nil {
-			alt.set(c.Key, nil)
+			alt.set(c.Key, before)
 			reasons[i] = *apiErr.text
 		} else if !req.ValidateOnly {
-			d.add(&wire.ConfigRecord{ResourceType: c.Type, ResourceName: c.Name, Name: c.Key, Value: &c.Value})
+			d.add(&wire.ConfigRecord{ResourceType: c.Type, ResourceName: c.Name, Name: c.Key, Value: after})
 		}
 	}
 	return MirrorAdoption{Offset: d.end + int64(len(d.records)), Reasons: reasons}, nil

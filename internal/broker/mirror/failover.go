@@ -33,7 +33,7 @@ func (m *Manager) Failover(_ context.Context, req adminapi.MirrorChange) (admina
 	inv := inventoryOf(def)
 	groups := inv.groups()
 	maps.Copy(groups, recordedGroups(image, req.Name))
-	h := &handover{m: m, def: def, dryRun: req.DryRun}
+	h := &handover{m: m, def: def, dryRun: req.DryRun, configsKnown: inv.Recorded}
 	h.run(&req, groups)
 
 	stop := controller.MirrorStop{MirrorSelection: selectionOf(&req, names), Failover: true, Defaults: m.TopicDefaults()}

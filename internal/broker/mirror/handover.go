@@ -21,7 +21,10 @@ type handover struct {
 	dryRun bool
 	// early is set for sync-group, which hands over a group while its topics are still being copied.
 	early bool
-	// warnings describe where this cluster will differ from the source, and failed what another attempt may still apply.
+	// configsKnown is set if the source has revealed the configs of all groups, so that one that is missing is not set there.
+	configsKnown bool
+	// warnings describe where this cluster will differ from the source or loses its own configs, and failed what another attempt may still
+	// apply.
 	warnings, failed []issue
 }
 
@@ -71,13 +74,20 @@ func (h *handover) run(req *adminapi.MirrorChange, groups groupStates) {
 
 // configsOf returns a group's configs, without a dead-letter topic that the connection file does not permit. It warns of that, and of the
 // configs that only this cluster sets.
+//
+// The destination of a reverse mirror has run the groups before, so its configs are outdated copies of the source's. They are overwritten,
+// or removed if the source no longer sets them.
 func (h *handover) configsOf(name string, g mirrorgroup.State) (configs []controller.MirrorConfig) {
 	image := h.m.image.Load()
 	warn := func(reason string) { h.warnings = append(h.warnings, issue{Group: name, Reason: reason}) }
 
 	local := image.Config(metadata.GroupResource, name)
 	for _, key := range sortedKeys(local) {
-		if _, set := g.Configs[key]; !set {
+		switch _, set := g.Configs[key]; {
+		case set:
+		case h.def.Reverse && h.configsKnown:
+			configs = append(configs, controller.MirrorConfig{Type: metadata.GroupResource, Name: name, Key: key, Overwrite: true, Unset: true})
+		default:
 			warn(fmt.Sprintf("this cluster's %s=%s stays, although the source is not known to set it", key, local[key]))
 		}
 	}
@@ -85,15 +95,18 @@ func (h *handover) configsOf(name string, g mirrorgroup.State) (configs []contro
 	if topic := g.Configs[config.DeadLetterTopicKey]; topic != "" {
 		file := h.m.newClient(identityOf(h.def))
 		unreadable := file.load() // after an error, it permits nothing
+		applies := h.def.Reverse || cmp.Or(local[config.DeadLetterTopicKey], topic) == topic
 		if !file.topics.matches(topic) {
 			warn(g.OmitDeadLetterTopic(cmp.Or(textOf(unreadable), "the connection file does not permit that topic")))
-		} else if applies := cmp.Or(local[config.DeadLetterTopicKey], topic) == topic; applies && image.TopicByName(topic) == nil {
+		} else if applies && image.TopicByName(topic) == nil {
 			warn(h.createDeadLetterTopic(topic))
 		}
 	}
 
 	for _, key := range sortedKeys(g.Configs) {
-		configs = append(configs, controller.MirrorConfig{Type: metadata.GroupResource, Name: name, Key: key, Value: g.Configs[key]})
+		configs = append(configs, controller.MirrorConfig{
+			Type: metadata.GroupResource, Name: name, Key: key, Value: g.Configs[key], Overwrite: h.def.Reverse,
+		})
 	}
 	return configs
 }
@@ -123,8 +136,10 @@ func (r *leaderReports) startsOf(g mirrorgroup.State, t *metadata.Topic) (offset
 	return offsets
 }
 
-// adoptConfigs sets the configs that have no value in this cluster, and names each of the others that differs.
+// adoptConfigs sets the configs that have no value in this cluster or may overwrite it. It names each change that the latter make, and each
+// config that is not applied.
 func (h *handover) adoptConfigs(configs []controller.MirrorConfig) {
+	before := h.m.image.Load()
 	for chunk := range slices.Chunk(configs, namesPerRequest) {
 		result, err := h.m.o.Controller.AdoptConfigs(controller.MirrorConfigs{Mirror: h.def.Name, Configs: chunk, ValidateOnly: h.dryRun})
 		err = h.m.awaitApplied(result.Offset, err)
@@ -133,13 +148,31 @@ func (h *handover) adoptConfigs(configs []controller.MirrorConfig) {
 				h.failed = append(h.failed, notApplied(c, textOf(err)))
 			} else if result.Reasons[i] != "" {
 				h.warnings = append(h.warnings, notApplied(c, result.Reasons[i]))
+			} else if change := describeChange(c, before.Config(c.Type, c.Name)); c.Overwrite && change != "" {
+				h.warnings = append(h.warnings, issue{Group: c.Name, Reason: change})
 			}
 		}
 	}
 }
 
+// describeChange says what a config does to the local ones, or returns "" if they already have it.
+func describeChange(c controller.MirrorConfig, local map[string]string) string {
+	switch value, set := local[c.Key]; {
+	case c.Unset:
+		return fmt.Sprintf("this cluster's %s=%s is removed, because the source does not set it", c.Key, value)
+	case !set:
+		return fmt.Sprintf("it gets the source's %s=%.300s", c.Key, c.Value)
+	case value != c.Value:
+		return fmt.Sprintf("the source's %s=%.300s replaces this cluster's %s", c.Key, c.Value, value)
+	}
+	return ""
+}
+
 func notApplied(c controller.MirrorConfig, cause string) issue {
 	reason := mirrorgroup.NotApplied(c.Key, c.Value, cause)
+	if c.Unset {
+		reason = "this cluster's " + c.Key + " is not removed: " + cause
+	}
 	if c.Type == metadata.TopicResource {
 		return issue{Topic: c.Name, Reason: reason}
 	}
@@ -173,7 +206,7 @@ func (h *handover) storeStarts(starts []group.MirroredOffsets) {
 
 // readConfigs updates the configs of groups from the source. Those that it cannot read remain, with a warning.
 func (h *handover) readConfigs(source *client, groups groupStates) {
-	if complete, _ := source.groupConfigs(h.def, groups); !complete {
+	if h.configsKnown, _ = source.groupConfigs(h.def, groups); !h.configsKnown {
 		h.warnings = append(h.warnings, issue{Reason: incompleteGroups})
 	}
 }

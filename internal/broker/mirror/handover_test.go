@@ -194,6 +194,64 @@ func TestConfigsAreAppliedUnlessTheDestinationHasItsOwn(t *testing.T) {
 	})
 }
 
+func TestReverseMirrorOverwritesGroupConfigs(t *testing.T) {
+	forBothStops(t, func(s *scene, plan, stop string) {
+		const unchanged = "share.delivery.order=key"
+		s.source.setStart("workers", "t", 1)
+		s.do(s.source, "brolga group alter workers --set share.delivery.delay.ms=1000 --set share.retry.backoff.ms=5 --set "+unchanged)
+		s.do(s.source, "brolga group alter workers --set share.delivery.count.limit=3")
+		s.moveAll()
+		s.do(s.dest, "brolga group alter workers --set share.delivery.delay.ms=3600000 --set lag.warning.ms=7 --unset share.retry.backoff.ms")
+		s.do(s.dest, "brolga topic alter t --set deletion.protection.enable=true")
+		s.do(s.source, "brolga topic alter t --set deletion.protection.enable=false")
+		s.dest.expectGroupConfigs("lag.warning.ms=7 share.delivery.count.limit=3 share.delivery.delay.ms=3600000 "+unchanged, "workers")
+		s.do(s.source, reverseM)
+
+		s.see(s.source, plan, "(?s)group workers: this cluster's share.retry.backoff.ms=5 is removed.*"+
+			"group workers: it gets the source's lag.warning.ms=7.*"+
+			"group workers: the source's share.delivery.delay.ms=3600000 replaces this cluster's 1000")
+		s.see(s.source, plan, "topic t: the source's deletion.protection.enable=true is not applied")
+		if strings.Contains(s.last, unchanged) {
+			s.Errorf("the plan names a config that does not change: %s", s.last)
+		}
+		s.source.expectGroupConfigs("share.delivery.count.limit=3 share.delivery.delay.ms=1000 "+unchanged+" share.retry.backoff.ms=5", "workers")
+
+		s.do(s.source, stop)
+		s.source.expectGroupConfigs("lag.warning.ms=7 share.delivery.count.limit=3 share.delivery.delay.ms=3600000 "+unchanged, "workers")
+	})
+}
+
+func TestReverseMirrorKeepsConfigsThatTheSourceHidesOrThisClusterRejects(t *testing.T) {
+	forBothStops(t, func(s *scene, plan, stop string) {
+		const configs = "share.delivery.count.limit=3"
+		for _, group := range []string{"hidden", "invalid"} {
+			s.source.setStart(group, "t", 1)
+			s.do(s.source, "brolga group alter "+group+" --set "+configs)
+		}
+		s.moveAll()
+		proxy := newProxy(s.T, s.dest.BootstrapServers())
+		proxy.set(func(_, resp wire.Message) {
+			r, ok := resp.(*wire.DescribeConfigsResponse)
+			for i := 0; ok && i < len(r.Results); i++ {
+				switch result := &r.Results[i]; result.ResourceName {
+				case "hidden":
+					result.ErrorCode, result.Configs = wire.GroupAuthorizationFailed, nil
+				case "invalid":
+					result.Configs = []wire.DescribeConfigsResponseDescribeConfigsResourceResult{
+						{Name: "share.delivery.count.limit", Value: new("1000"), ConfigSource: int8(kmsg.ConfigSourceGroupConfig)},
+					}
+				}
+			}
+		})
+		s.source.install(proxy.listener.Addr().String())
+		s.do(s.source, reverseM)
+
+		s.see(s.source, plan, "(?s)group hidden: this cluster's "+configs+" stays.*group invalid: [^\n]*limit=1000 is not applied")
+		s.do(s.source, stop)
+		s.source.expectGroupConfigs(configs, "hidden", "invalid")
+	})
+}
+
 func TestStoppingSomeTopicsLeavesTheGroupsOfOthersAlone(t *testing.T) {
 	forBothStops(t, func(s *scene, _, stop string) {
 		s.source.setStart("here", "u", 0)

@@ -172,7 +172,8 @@ func (a *assessment) checkGroupConfigs(existing kadm.ListedGroups) error {
 		}
 		for _, key := range sortedKeys(local.Dynamic) {
 			if there, here := cmp.Or(original.Effective[key], notSet), local.Effective[key]; there != here {
-				a.add(health.Warning, "group "+group, key+" is "+contrast(there, here)+" The destination's value wins.",
+				a.add(health.Warning, "group "+group, key+" is "+contrast(there, here)+" The destination's value wins, unless the mirror "+
+					"was created with --reverse.",
 					"To get the source's instead, run brolga group alter "+wording.ShellQuote(group)+" --unset "+key+" before the group moves.")
 			}
 		}

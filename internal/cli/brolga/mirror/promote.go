@@ -81,7 +81,7 @@ func (t *tool) showPlan(mirror string, plan *adminapi.MirrorResult) error {
 		return nil // no offsets will be stored
 	}
 	t.env.Outln(caveat, "Consumer groups get their final offsets, except where they have made progress here.", shareRisk)
-	t.env.Outln("The topics and their groups get the source's deletion protection and group configs, unless they have values here.")
+	t.env.Outln("The topics and their groups get the source's deletion protection and group configs, except where a warning says otherwise.")
 	for _, name := range t.groups {
 		t.env.Outf("Group %s also gets its final offsets for the topics that stay mirrored.\n", name)
 	}
