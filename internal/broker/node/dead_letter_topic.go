@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/broker/controller"
 	"github.com/brolga-io/brolga/internal/broker/share"
+	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -39,8 +40,7 @@ func (d deadLetters) Topic(group string) (share.DeadLetterTopic, error) {
 	if automatic {
 		_, copyIsSet := configs[config.DeadLetterCopyKey]
 		topic.Name = automaticDeadLetterTopic(image, prefix, group)
-		// Nobody has checked who may read this topic.
-		topic.Copy = (topic.Copy || !copyIsSet) && d.b.security.Authorizer() == nil
+		topic.Copy = topic.Copy || !copyIsSet
 	}
 
 	exists := image.TopicByName(topic.Name) != nil
@@ -67,6 +67,25 @@ func (d deadLetters) Topic(group string) (share.DeadLetterTopic, error) {
 		return topic, share.Refusal("It is compacted, so it would keep only one letter for each key. Set its cleanup.policy to delete.")
 	}
 	return topic, nil
+}
+
+// Exposure implements share.DeadLetterWriter.
+func (d deadLetters) Exposure(topic, source string) string {
+	authorizer := d.b.security.Authorizer()
+	if authorizer == nil {
+		return ""
+	}
+
+	acl := d.b.Image().ExposingACL(topic, source, authorizer.AllowIfNoACL)
+	switch {
+	case acl == nil:
+		return ""
+	case acl.ResourceName == "":
+		return "Topic " + topic + " has no ACLs, so allow.everyone.if.no.acl.found lets everyone read it."
+	case acl.Permission == auth.Allow:
+		return "This ACL allows reading the letters, and has no match on topic " + source + ": " + acl.String() + "."
+	}
+	return "This ACL denies reading the records, and has no match on topic " + topic + ": " + acl.String() + "."
 }
 
 // deadLetterSettings returns the dead-letter topic that a group names, or whether it gets an automatic one instead.

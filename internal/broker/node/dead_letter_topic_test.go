@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/broker/share"
+	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
@@ -114,11 +115,39 @@ func TestUnusableDeadLetterTopicIsRefusedWithItsRepair(t *testing.T) {
 }
 
 // This node has no ACLs, and cannot even log in to itself.
-func TestAutomaticDeadLettersOnlyIdentifyUnderAnAuthorizer(t *testing.T) {
+func TestAutomaticDeadLettersHaveCopiesUnderAnAuthorizer(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), withLogins(standardAuthorizer, "super.users=User:alice")...)
 	defer n.stop()
-	mustEqual(t, n.storeDeadLetterOf("g").Copy, false)
+	mustEqual(t, n.storeDeadLetterOf("g").Copy, true)
+	mustEqual(t, deadLetters{n.broker}.Exposure("dlq.g", "jobs"), "")
+}
+
+func TestExposureOfDeadLettersFollowsTheACLs(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir(), standardAuthorizer, "allow.everyone.if.no.acl.found=true")
+	defer n.stop()
+	for _, step := range []struct {
+		topic      string
+		permission auth.Permission
+		principal  string
+		want       string
+	}{
+		{"jobs", auth.Allow, "User:a", "^Topic dlq.g has no ACLs, so allow.everyone.if.no.acl.found"},
+		{"dlq.g", auth.Allow, "User:b", "no match on topic jobs: .*resourceName=dlq.g.*principal=User:b"},
+		{"jobs", auth.Allow, "User:b", "^$"},
+		{"jobs", auth.Deny, "Group:c", "no match on topic dlq.g: .*resourceName=jobs.*principal=Group:c"},
+		{"dlq.g", auth.Deny, "Group:c", "^$"},
+	} {
+		acl := wire.CreateAclsRequestAclCreation{
+			ResourceType: int8(auth.Topic), ResourceName: step.topic, ResourcePatternType: int8(auth.Literal), Principal: step.principal,
+			Host: "*", Operation: int8(auth.Read), PermissionType: int8(step.permission),
+		}
+		roundTrip(n, &wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{acl}}, 3, &wire.CreateAclsResponse{})
+		waittest.Until(t, "the exposure matches "+step.want, func() bool {
+			return regexp.MustCompile(step.want).MatchString(deadLetters{n.broker}.Exposure("dlq.g", "jobs"))
+		})
+	}
 }
 
 func TestClusterActionSufficesForDeadLetters(t *testing.T) {

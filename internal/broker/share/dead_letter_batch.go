@@ -50,6 +50,8 @@ type letterBatch struct {
 	full    bool
 	// damage is the last reason why a record that exists could not be copied.
 	damage error
+	// exposure is why the letters have no copies although the group wants them, or "".
+	exposure string
 }
 
 func (p *partition) newLetterBatch(pending []offsetRange, topic DeadLetterTopic, undated bool) *letterBatch {

@@ -17,6 +17,9 @@ import (
 type DeadLetterWriter interface {
 	// Topic returns a group's dead-letter topic, also if the error says why it accepts no letters. It does not block.
 	Topic(group string) (DeadLetterTopic, error)
+	// Exposure returns sentences that say why somebody might read a dead-letter topic without being allowed to read the source topic, or ""
+	// if nobody can. Its cost grows with the number of ACLs.
+	Exposure(topic, source string) string
 	// Write appends a batch to the partition of topic that corresponds to the source partition, and blocks until it is committed.
 	Write(topic, source string, partition int32, batch []byte) error
 }
@@ -26,12 +29,16 @@ type DeadLetterTopic struct {
 	Name string // "" if the group has none
 	// Automatic is set if the broker has chosen the topic, because the group names none.
 	Automatic bool
-	// Copy is set if a letter has the key, value and headers of its record. Otherwise, it only identifies the record.
+	// Copy is set if a letter has the key, value and headers of its record. Otherwise, it only identifies the record. An automatic topic
+	// gets no copies while it has an Exposure.
 	Copy bool
 	// Drop is set if refused letters are dropped, as in Kafka. Otherwise, their records wait.
 	Drop     bool
 	MaxBytes int // the size limit of a batch
 }
+
+// uncopiedLetters names a topic whose letters got no copies, and its DeadLetterWriter.Exposure at that time.
+type uncopiedLetters struct{ topic, exposure string }
 
 // Refusal says in whole sentences why a dead-letter topic does not accept a letter, and what an operator can do about it.
 type Refusal string
@@ -122,6 +129,9 @@ func (p *partition) attemptDeadLettersLocked() error {
 		letters := p.newLetterBatch(pending, topic, p.letters.undated)
 		p.withoutLock(func() { err = p.writeDeadLetters(letters) })
 		pending = pending[:letters.builder.Count()]
+		if err == nil && letters.exposure != "" && p.closed == nil {
+			p.records.outcomes.uncopied = uncopiedLetters{topic.Name, letters.exposure}
+		}
 	}
 
 	_, refused := errors.AsType[Refusal](err)
@@ -150,6 +160,12 @@ func (p *partition) attemptDeadLettersLocked() error {
 func (p *partition) writeDeadLetters(letters *letterBatch) error {
 	pool, topic := p.leader.copyMemory, letters.topic.Name
 	_ = pool.Acquire(context.Background(), topic, copyReservation) // others hold it only for one read and one write
+
+	// Nobody has chosen an automatic topic, or checked who may read it.
+	if letters.topic.Automatic && letters.topic.Copy {
+		letters.exposure = p.leader.opts.DeadLetters.Exposure(topic, p.source.Topic())
+		letters.topic.Copy = letters.exposure == ""
+	}
 	b, err := letters.build()
 
 	charged := min(copyReservation, int64(len(b))) // the write may take long, and needs only the batch

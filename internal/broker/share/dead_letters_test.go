@@ -248,6 +248,28 @@ func TestFindingSaysWhenOriginalsExpire(t *testing.T) {
 	})
 }
 
+func TestAutomaticTopicGetsNoCopiesWhileItIsExposed(t *testing.T) {
+	withLeader(t, func(w *leaderEnv) {
+		a := w.holding(4)
+		rejectWith := func(offset int64, automatic bool, exposure string) {
+			w.dead.change(func(topic *DeadLetterTopic) { topic.Automatic, w.dead.exposure = automatic, exposure })
+			w.expect(a.ack(ackRange{offset, offset, reject}), "")
+			synctest.Wait()
+		}
+		rejectWith(0, true, "")
+		rejectWith(1, false, "An ACL.")
+		w.expect(w.letterProblems(), "")
+
+		rejectWith(2, true, "An ACL.")
+		rejectWith(3, true, "")
+		w.expect(w.letters(), "0:k=value 0, 1:k=value 0, 2:=, 3:k=value 0")
+		w.expect(w.letterProblems(), "queue_dead_letters_uncopied dlq "+originalsExpire((7*24*time.Hour).Milliseconds())+" An ACL.")
+
+		time.Sleep(dropReportTime)
+		w.expect(w.letterProblems(), "")
+	})
+}
+
 func TestRecordOfOwnDeadLetterTopicGetsNoFurtherLetter(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
 		w.dead.topic.Name, w.dead.topic.Automatic = topicName, true

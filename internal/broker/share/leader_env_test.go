@@ -522,6 +522,8 @@ type fakeDeadLetters struct {
 	writes  int  // successful ones
 	undated bool // reject timestamps as invalid
 	letters []string
+
+	exposure string
 }
 
 // failWith makes writes fail with err, or succeed again if err is nil.
@@ -548,6 +550,12 @@ func (d *fakeDeadLetters) Topic(string) (DeadLetterTopic, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.topic, nil
+}
+
+func (d *fakeDeadLetters) Exposure(_, _ string) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.exposure
 }
 
 func (d *fakeDeadLetters) Write(topic, _ string, _ int32, b []byte) error {

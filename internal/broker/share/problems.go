@@ -20,6 +20,7 @@ type failures struct {
 	outcomes
 	reasonMs    int64 // when records were last dropped for the reason
 	exhaustedMs int64 // when letters were last written to exhaustedTo
+	uncopiedMs  int64 // when the letters of uncopied were written
 }
 
 // recentReason returns why records were dropped within dropReportTime, or "" if none were.
@@ -33,7 +34,7 @@ func (f *failures) recentReason(nowMs int64) health.DropReason {
 const (
 	// maxFailures limits the number of share partitions whose failures are remembered.
 	maxFailures = 10_000
-	// dropReportTime is how long records that were dropped or ran out of attempts remain a finding.
+	// dropReportTime is how long records that were dropped, ran out of attempts or were not copied remain a finding.
 	dropReportTime = 15 * time.Minute
 )
 
@@ -61,6 +62,9 @@ func (p *partition) noteFailuresLocked() {
 	}
 	if added.exhaustedTo.Name != "" {
 		total.exhaustedTo, total.exhaustedMs = added.exhaustedTo, l.nowMs()
+	}
+	if added.uncopied.topic != "" {
+		total.uncopied, total.uncopiedMs = added.uncopied, l.nowMs()
 	}
 	l.failures[p.key] = total
 }
@@ -95,6 +99,12 @@ func (l *Leader) Problems(retentionMs func(topic string) int64) (all []health.Qu
 				problem.Detail = originalsExpire(retentionMs(f.topic))
 			}
 			all = append(all, problem)
+		}
+		if to := f.uncopied; to.topic != "" && l.nowMs()-f.uncopiedMs < dropReportTime.Milliseconds() {
+			all = append(all, health.QueueProblem{
+				Name: health.QueueDeadLettersUncopied, Group: key.group, Topic: f.topic, DeadLetterTopic: to.topic,
+				Detail: originalsExpire(retentionMs(f.topic)) + " " + to.exposure,
+			})
 		}
 	}
 	return all

@@ -365,6 +365,8 @@ type outcomes struct {
 	reason health.DropReason
 	// exhaustedTo is where the letters of records that ran out of attempts were last written, or the zero value.
 	exhaustedTo DeadLetterTopic
+	// uncopied describes the last letters that the ACLs have left without copies, or is the zero value.
+	uncopied uncopiedLetters
 }
 
 // drop counts the records of s as dropped. reason is empty if that is what a member asked for.

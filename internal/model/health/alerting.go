@@ -11,7 +11,8 @@ func (n Name) AlertAfter() time.Duration {
 	switch n {
 	case CertificateExpired, CertificateExpiring, LogDirOffline, DiskFull, BackupDamaged,
 		MirrorFailed, MirrorSourceWritten, MirrorOffsetsStale,
-		GroupBlocked, GroupLate, GroupLateWithoutMembers, QueueRetentionShort, QueueRecordsDropped, QueueDeadLetters, ConnectorFailed:
+		GroupBlocked, GroupLate, GroupLateWithoutMembers, QueueRetentionShort, QueueRecordsDropped, QueueDeadLettersUncopied,
+		QueueDeadLetters, ConnectorFailed:
 		return 0
 	case BrokerDown, BrokerIsolated, BrokerUnreachable, BrokerFenced, ControllerDown,
 		StorageUnavailable, UploadsLagging, BackupOverdue, RestoreFailing, MirrorStalled, MirrorIncomplete,

@@ -66,7 +66,8 @@ func Evaluate(observed Observations) Report {
 		GroupLate, GroupLateWithoutMembers, GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned)
 	blocked, _ := useSample(e, "transactions", observed.Blocked, GroupBlocked)
 	queues, _ := useSample(e, "share groups", observed.Queues,
-		QueueRetentionShort, QueueRecordsDropped, QueueDeadLettersWaiting, QueueDeadLetters, QueueWindowFull, QueueKeysUnreadable)
+		QueueRetentionShort, QueueRecordsDropped, QueueDeadLettersWaiting, QueueDeadLettersUncopied, QueueDeadLetters,
+		QueueWindowFull, QueueKeysUnreadable)
 	tables, _ := useSample(e, "tables", observed.Tables, TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing)
 	rejections, _ := useSample(e, "client errors", observed.Rejections, WritesRejected, ClientsFailing)
 	connect, _ := useSample(e, "connectors", observed.Connect, ConnectorFailed, ConnectUnreachable)

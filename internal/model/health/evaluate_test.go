@@ -223,6 +223,7 @@ var faults = []struct {
 	{queue(QueueWindowFull, "b", "a"), "2 share groups filled the in-flight window with waiting records.", "Group a receives no"},
 	{queue(QueueDeadLetters, "a"), "Share group a dead-lettered records that ran out of attempts.", "Records of topic jobs ran out"},
 	{queue(QueueDeadLettersWaiting, "a"), "Share group a cannot store dead letters.", "Failed records of group a in topic jobs wait"},
+	{queue(QueueDeadLettersUncopied, "a"), "Share group a stored dead letters without copies of their records.", "not read topic jobs"},
 	{queue(QueueKeysUnreadable, "a"), "Share group a stopped at a batch whose keys cannot be read.", "oversized batch of topic jobs"},
 	{func(o *Observations) { o.Connect.Value[0].Failed = []string{"sink"} }, "Connector sink has failed.", "FAILED"},
 	{func(o *Observations) { o.Connect.Value[0].Error = "connection refused" }, "Kafka Connect is unreachable.", "etl"},

@@ -64,8 +64,9 @@ const (
 	ConnectUnreachable  Name = "connect_unreachable"
 	StatusUnknown       Name = "status_unknown"
 
-	QueueDeadLetters        Name = "queue_dead_letters"
-	QueueDeadLettersWaiting Name = "queue_dead_letters_waiting"
+	QueueDeadLetters         Name = "queue_dead_letters"
+	QueueDeadLettersWaiting  Name = "queue_dead_letters_waiting"
+	QueueDeadLettersUncopied Name = "queue_dead_letters_uncopied"
 
 	GroupLateWithoutMembers Name = "group_late_without_members"
 	GroupCatchingUp         Name = "group_catching_up"
@@ -103,7 +104,8 @@ func Names() []Name {
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, TablesNotResumed, LazyCopy, CertificateExpiring,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale,
 		GroupBlocked, GroupLate, GroupLateWithoutMembers,
-		QueueRetentionShort, QueueRecordsDropped, QueueDeadLettersWaiting, QueueDeadLetters, QueueWindowFull, QueueKeysUnreadable,
+		QueueRetentionShort, QueueRecordsDropped, QueueDeadLettersWaiting, QueueDeadLettersUncopied, QueueDeadLetters,
+		QueueWindowFull, QueueKeysUnreadable,
 		TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing,
 		WritesRejected, ConnectorFailed, ConnectUnreachable, NotificationsFailing,
 		StatusUnknown,

@@ -28,8 +28,8 @@ type QueueProblem struct {
 	Topic string `json:"topic"`
 	// Reason is set only for QueueRecordsDropped.
 	Reason DropReason `json:"reason,omitempty"`
-	// DeadLetterTopic is set for QueueDeadLetters and QueueDeadLettersWaiting. Detail has further sentences for them: when the originals
-	// of the letters expire, or what is wrong with the topic and how to repair it.
+	// DeadLetterTopic is set for the problems about dead letters. Detail has further sentences for them: when the originals of the
+	// letters expire, which ACL prevents copies, or what is wrong with the topic and how to repair it.
 	DeadLetterTopic string `json:"deadLetterTopic,omitempty"`
 	Detail          string `json:"detail,omitempty"`
 	// At is set only for a group that keeps keys in order. For QueueWindowFull, it is the record that blocks the most others, and for
@@ -67,6 +67,10 @@ var queueFindings = map[Name]struct{ predicate, cause, remedy string }{
 	QueueDeadLettersWaiting: {"cannot store dead letters", "Failed records of group %[1]s in topic %[2]s wait for dead-letter topic %[5]s.",
 		"Repair that topic, or choose another with brolga group alter GROUP --dead-letter-topic TOPIC. " +
 			"Other records are delivered until the waiting ones fill the in-flight window."},
+	QueueDeadLettersUncopied: {"stored dead letters without copies of their records",
+		"The letters of group %[1]s in topic %[5]s have no copies, because somebody might read them who may not read topic %[2]s.",
+		"Change the ACLs so that every reader of the letters may also read the original topic. To copy the records regardless, " +
+			"choose a topic with brolga group alter GROUP --dead-letter-topic TOPIC."},
 	QueueDeadLetters: {"dead-lettered records that ran out of attempts",
 		"Records of topic %[2]s ran out of attempts in group %[1]s. Their dead letters are in topic %[5]s.",
 		"Find out why the members fail. Then send the records back with brolga redrive and the dead-letter topic, or from the console."},

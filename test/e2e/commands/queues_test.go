@@ -164,7 +164,6 @@ func TestSettingsWithoutEffect(t *testing.T) {
 		"workers --set share.assignor.offload.enable=true": "always computed outside",
 		"workers --set share.delivery.delay.ms=2h":         "retention time of topic jobs.* Raise the topic's retention.ms",
 		"new --set share.delivery.delay.ms=8d":             "retention time of any topic with the default retention.ms",
-		"workers --set " + copies:                          "with an authorizer.* --dead-letter-topic",
 
 		"workers --set share.retry.backoff.ms=0 --set share.retry.backoff.max.ms=1h": "the group has no retry backoff",
 		"workers --set share.failed.records=drop --set " + copies:                    "the group has no dead-letter topic",
@@ -175,6 +174,7 @@ func TestSettingsWithoutEffect(t *testing.T) {
 	for _, arguments := range []string{
 		"readers --set lag.warning.ms=1h", "workers --set share.delivery.delay.ms=30min --set share.retry.backoff.ms=1h",
 		"new --set share.auto.offset.reset=earliest --set consumer.session.timeout.ms=50s", "workers --dead-letter-topic dlq.jobs",
+		"workers --set " + copies,
 	} {
 		s.prints("brolga group alter --dry-run "+arguments+" 2>&1 | grep Warning || true", "")
 	}
@@ -186,9 +186,26 @@ func TestSettingsWithoutEffect(t *testing.T) {
 	}
 }
 
-// With an authorizer, the letters in the automatic topic only identify their records.
+func TestDeadLettersHaveCopiesUnlessAnACLExposesThem(t *testing.T) {
+	s := startQueue(t)
+	s.run(`brolga acl create --principal app --consumer --topic jobs --group workers
+		brolga acl create --principal app --operation read --topic dlq. --prefixed
+		brolga acl create --principal console --operation describe,describe-configs --topic '*'`)
+	s.failAll("workers", kgo.AckReject, 3)
+	s.soonExits(0, "brolga consume dlq.workers", "^1 2 3$")
+	s.run("brolga topic delete-records jobs --before-offset 3 --yes; brolga redrive dlq.workers --yes")
+	s.prints("brolga consume jobs", "1 2 3")
+
+	s.run("brolga acl create --principal intern --operation read --topic dlq.workers")
+	s.soonExits(0, "brolga acl list", "intern")
+	s.failAll("workers", kgo.AckReject, 3)
+	s.soonExits(0, "brolga doctor || true", "without copies .* no match on topic jobs: .*resourceName=dlq.workers.*principal=User:intern")
+	s.prints("brolga consume dlq.workers", "1 2 3")
+}
+
 func TestRedriveReadsOriginalsWithTheCallersPermissions(t *testing.T) {
 	s := startQueue(t)
+	s.run("brolga group alter workers --set errors.deadletterqueue.copy.record.enable=false")
 	s.failAll("workers", kgo.AckReject, 3)
 	s.soonExits(0, "brolga group describe workers", "Dead-letter topic: dlq.workers .* DROPPED jobs 0 0 0 0 0 3 0 ")
 	s.run(`brolga topic create loot

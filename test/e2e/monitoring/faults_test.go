@@ -399,6 +399,24 @@ func TestAlertsForQueues(t *testing.T) {
 	s.firesWithin(3*time.Minute, "BrolgaQueueDeadLetters", "BrolgaQueueDeadLettersWaiting")
 }
 
+func TestAlertForDeadLettersWithoutCopies(t *testing.T) {
+	s := alertSite(t, 1)
+	s.start("share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1",
+		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS")
+	s.brolga("topics --create --topic t")
+	s.brolga("acl create --principal intern --operation read --topic dlq.g")
+	s.brolga("group alter g --set share.auto.offset.reset=earliest")
+	s.produce("t", 1, 1)
+	s.watch()
+
+	member := s.Client(t, kgo.ShareGroup("g"), kgo.ConsumeTopics("t"))
+	s.every(10*time.Millisecond, func() {
+		member.PollFetches(t.Context()).EachRecord(func(r *kgo.Record) { r.Ack(kgo.AckReject) })
+		_ = member.FlushAcks(t.Context()) // fails when the test ends
+	})
+	s.fires("BrolgaQueueDeadLettersUncopied")
+}
+
 func TestAlertForUnreadableKeys(t *testing.T) {
 	s := alertSite(t, 1)
 	s.start("share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1")

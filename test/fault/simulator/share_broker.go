@@ -189,6 +189,9 @@ func (d deadLetters) Topic(string) (share.DeadLetterTopic, error) {
 	return share.DeadLetterTopic{Name: deadTopic, Copy: true, MaxBytes: segmentBytes}, nil
 }
 
+// Exposure implements share.DeadLetterWriter. The simulator has no authorizer.
+func (d deadLetters) Exposure(_, _ string) string { return "" }
+
 // Write implements share.DeadLetterWriter.
 func (d deadLetters) Write(topic, _ string, _ int32, b []byte) error {
 	t := d.p.feed.image.TopicByName(topic)

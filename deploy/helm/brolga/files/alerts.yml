@@ -390,6 +390,14 @@ groups:
           description: "Run brolga doctor to see what is wrong with the dead-letter topic, and how to repair it."
           runbook: "docs/operate/runbook.md#brolgaqueuedeadletterswaiting"
 
+      - alert: BrolgaQueueDeadLettersUncopied
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="queue_dead_letters_uncopied"}) > 0
+        labels: {severity: warning, finding: queue_dead_letters_uncopied}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: {{ $value }} share groups stored dead letters without copies of their records"
+          description: "Run brolga doctor to see which ACL prevents the copies, and redrive the letters before the originals expire."
+          runbook: "docs/operate/runbook.md#brolgaqueuedeadlettersuncopied"
+
       - alert: BrolgaQueueDeadLetters
         expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="queue_dead_letters"}) > 0
         labels: {severity: warning, finding: queue_dead_letters}

@@ -132,9 +132,6 @@ func (a Admin) whyNoEffect(ctx context.Context, group changedGroup, key string) 
 		return shareVersionTooLow
 	case copies && group.dropsRecords():
 		return "the group has no dead-letter topic. Set share.failed.records=keep, or name a topic with brolga group alter --dead-letter-topic."
-	case copies && group.configs[config.DeadLetterTopicKey] == "" && a.hasAuthorizer(ctx):
-		return "with an authorizer, records are copied only to a dead-letter topic that the group names. " +
-			"Name one with brolga group alter --dead-letter-topic."
 	}
 	return ""
 }
@@ -156,12 +153,6 @@ func (a Admin) shortRetentions(ctx context.Context, group changedGroup, planned 
 		}
 	}
 	return short
-}
-
-// hasAuthorizer reports whether the brokers enforce ACLs. Only those that do can hide their configs.
-func (a Admin) hasAuthorizer(ctx context.Context) bool {
-	configs := a.anyBrokerConfigs(ctx)
-	return configs == nil || configs["authorizer.class.name"] != ""
 }
 
 // dropsRecords reports whether the group has opted out of a dead-letter topic.
