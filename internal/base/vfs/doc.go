@@ -12,7 +12,8 @@
 //
 // # Invariants
 //
-// The storage packages must not rely on anything surviving a crash that vfstest.Mem does not preserve.
+// The storage packages must not rely on anything surviving a crash that vfstest.Mem does not preserve. A sync proves nothing about
+// bytes that an earlier process wrote and did not sync, unless they are passed to [Rewrite] first.
 //
 // # Concurrency
 //

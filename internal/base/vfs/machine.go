@@ -28,3 +28,11 @@ func MachineOf(dir string) string {
 	}
 	return fmt.Sprintf("%s %d:%d", strings.TrimSpace(string(boot)), stat.Dev, stat.Ino)
 }
+
+// Rebooted reports whether two results of MachineOf are known to be from different boots. A different mount alone proves nothing, because
+// the page cache outlives a container.
+func Rebooted(before, now string) bool {
+	bootBefore, _, _ := strings.Cut(before, " ")
+	bootNow, _, _ := strings.Cut(now, " ")
+	return before != "" && now != "" && bootBefore != bootNow
+}

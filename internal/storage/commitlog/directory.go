@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"sync/atomic"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
 )
 
 // directory gives access to the files of a log, and describes their errors. It knows nothing of the log's state, and needs no lock.
@@ -45,8 +47,8 @@ func (d *directory) renameIfExists(from, to string) error {
 	return err
 }
 
-// syncFile syncs a file if it exists.
-func (d *directory) syncFile(name string) error {
+// withFile opens a file for use, and does nothing if it does not exist.
+func (d *directory) withFile(name string, use func(vfs.File) error) error {
 	f, err := d.env.FS.Open(name, os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -54,12 +56,32 @@ func (d *directory) syncFile(name string) error {
 	if err != nil {
 		return err
 	}
+	return errors.Join(use(f), f.Close())
+}
 
-	err = f.Datasync()
-	if cerr := f.Close(); err == nil {
-		err = cerr
-	}
-	return err
+// syncFile syncs a file that this process has written, if it exists.
+func (d *directory) syncFile(name string) error { return d.withFile(name, vfs.File.Datasync) }
+
+// resyncFile is like syncFile, for a file that an earlier process may have failed to sync; see vfs.Rewrite.
+func (d *directory) resyncFile(name string) error {
+	return d.withFile(name, func(f vfs.File) error {
+		size, err := f.Size()
+		if err != nil {
+			return err
+		}
+
+		buf := make([]byte, min(size, scanChunk))
+		for pos := int64(0); pos < size; pos += scanChunk {
+			b := buf[:min(scanChunk, size-pos)]
+			if err := vfs.ReadFull(f, b, pos); err != nil {
+				return err
+			}
+			if err := vfs.Rewrite(f, b, pos); err != nil {
+				return err
+			}
+		}
+		return f.Datasync()
+	})
 }
 
 func (d *directory) syncDir() error { return d.env.FS.SyncDir(d.Dir()) }

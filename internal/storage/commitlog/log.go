@@ -34,6 +34,9 @@ type Options struct {
 	// SyncedAcks indicates that the machine has restarted, and that records were acknowledged only once they were durable. Recovery then
 	// keeps no copy of the batches that follow an unwritten sector.
 	SyncedAcks bool
+	// Rebooted indicates that the machine has restarted since the log was last written, so whatever can be read is on the disk. Otherwise
+	// recovery writes the batches above the recovery point again; see vfs.Rewrite.
+	Rebooted bool
 	// Journaled, if set, reports whether the owner's journal has the batches from offset on. Recovery then takes a gap at that offset
 	// for a lost tail, even in a compacted segment. It is not used after Open returns.
 	Journaled func(offset int64) bool
@@ -127,6 +130,7 @@ type openState struct {
 	watermark                  int64
 	clean, salvage, dirPending bool // dirPending is CreateOnFirstUse, until the directory has been created
 	adopt, syncedAcks          bool
+	onDisk                     bool // no failed sync can have left pages that are only in memory
 	journaled                  func(offset int64) bool
 }
 

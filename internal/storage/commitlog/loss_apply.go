@@ -39,7 +39,7 @@ func (p *LossPlan) Apply() error {
 
 	repaired := &manifest{start: p.Start, tail: p.End}
 	for i, part := range parts {
-		size, err := p.write(part)
+		size, err := p.write(part, i+1 < len(parts) && parts[i+1].base <= p.flushed)
 		if err != nil {
 			return l.storageErr("repair a segment in", err)
 		}
@@ -54,12 +54,15 @@ func (p *LossPlan) Apply() error {
 	return vfs.WriteFileAtomic(l.env.FS, l.join(manifestName), repaired.encode())
 }
 
-// write makes the file of a part durable and returns its size.
-func (p *LossPlan) write(part *lossPart) (size int64, err error) {
+// write makes the file of a part durable and returns its size. flushed indicates that the existing file has been synced.
+func (p *LossPlan) write(part *lossPart, flushed bool) (size int64, err error) {
 	l := p.l
 	path := l.path(part.base, logSuffix)
-	if !part.changed {
-		return part.oldSize, l.syncFile(path)
+	switch {
+	case !part.changed && flushed:
+		return part.oldSize, nil
+	case !part.changed:
+		return part.oldSize, l.resyncFile(path)
 	}
 
 	old := newSegment(part.base, part.oldSize)

@@ -26,8 +26,9 @@ type LossPlan struct {
 	// Unexpected names the intact files that differ from the manifest. Apply accepts them as they are.
 	Unexpected []string
 
-	l     *Log
-	parts []*lossPart
+	l       *Log
+	parts   []*lossPart
+	flushed int64 // offset up to which the log is known to have been synced
 }
 
 // OffsetRange is the offsets [From, To).
@@ -58,7 +59,6 @@ type lossPlanner struct {
 	epochs      epochCache
 	producers   *producers
 	undecided   []int64 // producers whose transactions still need an abort marker
-	flushed     int64   // offset up to which the log is known to have been synced
 	epoch       int32   // leader epoch of the last batch
 	timestampMs int64   // largest timestamp of the last batch
 }

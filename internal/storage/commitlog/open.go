@@ -20,6 +20,7 @@ func Open(dir string, opts Options) (*Log, error) {
 		dirPending:    opts.CreateOnFirstUse,
 		adopt:         opts.Adopt,
 		syncedAcks:    opts.SyncedAcks,
+		onDisk:        opts.CleanShutdown || opts.Rebooted,
 	}
 	l.cfg.Store(opts.Config)
 	l.fence.Store(-1) // no leader epoch is known yet

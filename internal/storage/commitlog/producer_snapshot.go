@@ -137,22 +137,10 @@ func (l *Log) writeSnapshotLocked() error {
 	return l.pruneSnapshotsLocked()
 }
 
-// syncSnapshotLocked syncs a snapshot before the batches that it covers are deleted.
+// syncSnapshotLocked syncs a snapshot before the batches that it covers are deleted. An empty log has none.
 func (l *Log) syncSnapshotLocked(offset int64) error {
-	file, err := l.env.FS.Open(l.path(offset, snapshotSuffix), os.O_RDWR, 0)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil // an empty log has no snapshot
-	}
-	if err != nil {
-		return err
-	}
-
-	err = file.Sync()
-	if cerr := file.Close(); err == nil {
-		err = cerr
-	}
 	l.flush.dirDirty = true // the file's directory entry must be synced too
-	return err
+	return l.resyncFile(l.path(offset, snapshotSuffix))
 }
 
 // lastSnapshot returns the offset of the newest snapshot, or Unknown. The caller holds mu.

@@ -156,6 +156,13 @@ func (l *Log) recoveryStart(scan *recoveryScan, list []*segment, i int, point in
 	if scan.next < point && (isActive || !l.mayEndInGapLocked(seg, handle.file, list[i+1].base-scan.next)) {
 		return 0, l.corruptErr(seg, seg.size.Load(), scan.next, "the log ends below its recovery point")
 	}
+
+	// The indexes of a segment are first synced when it is sealed, so that sync may have failed for the entries below the recovery point.
+	if !isActive && !l.opts.onDisk {
+		if err := errors.Join(l.resyncFile(l.path(seg.base, indexSuffix)), l.resyncFile(l.path(seg.base, timeSuffix))); err != nil {
+			return 0, l.storageErr("sync index in", err)
+		}
+	}
 	return end, l.keepIndexes(seg, end)
 }
 

@@ -118,8 +118,8 @@ func (sc *recoveryScan) checkFollows(prev, seg *segment) (string, error) {
 	return reason, nil
 }
 
-// verifySegment verifies seg from position from. It returns the position after the last valid batch, and the reason why the
-// next batch is invalid, if any.
+// verifySegment verifies seg from position from, and writes the unsynced batches again unless they are known to be on the disk. It returns
+// the position after the last valid batch, and the reason why the next batch is invalid, if any.
 func (sc *recoveryScan) verifySegment(seg *segment, from int64) (good int64, reason string, err error) {
 	handle, err := sc.l.openLog(seg)
 	if err != nil {
@@ -136,6 +136,13 @@ func (sc *recoveryScan) verifySegment(seg *segment, from int64) (good int64, rea
 		n, reason, err := sc.verifyChunk(seg, handle.file, pos, size)
 		if err != nil {
 			return pos, "", sc.l.storageErr("read segment in", err)
+		}
+
+		// The buffer begins with the verified bytes. Reading them again could return something else, if their pages were evicted.
+		if n > 0 && !sc.l.opts.onDisk && sc.next > sc.l.flushedLocked() {
+			if err := vfs.Rewrite(handle.file, sc.buf[:n], pos); err != nil {
+				return pos, "", sc.l.storageErr("rewrite segment in", err)
+			}
 		}
 		sc.scanned += n
 		pos += n

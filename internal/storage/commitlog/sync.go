@@ -92,7 +92,8 @@ func (l *Log) finishSync(job *syncJob) error {
 	if l.closed && errors.Is(err, fs.ErrNotExist) {
 		return ErrClosed // the partition was deleted concurrently, which renamed its directory
 	}
-	if err != nil {
+	// Only one of two concurrent syncs of a file learns that its pages were not written.
+	if err != nil || l.failed != nil {
 		return l.failLocked("sync", err)
 	}
 
@@ -303,7 +304,12 @@ func (l *Log) syncTxnIndex(base int64) error { return l.syncFile(l.path(base, tx
 
 // syncPartitionMetadata makes the topic ID durable together with the first records (Kafka's
 // UnifiedLog.maybeFlushMetadataFile). The file was written without a sync.
-func (l *Log) syncPartitionMetadata() error { return l.syncFile(l.join(partitionMetadataName)) }
+func (l *Log) syncPartitionMetadata() error {
+	if l.opts.onDisk || l.recoveryPoint.Load() > 0 {
+		return l.syncFile(l.join(partitionMetadataName))
+	}
+	return l.resyncFile(l.join(partitionMetadataName)) // an earlier process may have failed at this point
+}
 
 // lowerRecoveryPointLocked prepares for a truncation to offset. The lower recovery point must be durable before any
 // data is removed; otherwise a crash would look like corruption.

@@ -391,7 +391,7 @@ func (l *Log) persistProducersAt(offset int64) error {
 	}
 
 	if from == offset {
-		return l.fail("sync snapshot in", l.syncFile(l.path(offset, snapshotSuffix)))
+		return l.fail("sync snapshot in", l.resyncFile(l.path(offset, snapshotSuffix)))
 	}
 
 	// The snapshot of the roll was lost in a power failure.

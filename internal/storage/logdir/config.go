@@ -61,7 +61,7 @@ type Config struct {
 	// FlushTimes records the duration of each flush; may be nil.
 	FlushTimes *metrics.Histogram
 
-	// Machine returns an identifier for the current OS boot and the directory's mount. While it is unchanged, no writes
+	// Machine identifies the current OS boot and the directory's mount, as vfs.MachineOf does. While its result is unchanged, no writes
 	// to the directory have been lost, even unsynced ones. An empty result or a nil function means unknown.
 	Machine func(dir string) string
 

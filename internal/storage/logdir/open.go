@@ -246,6 +246,7 @@ func (d *Dirs) openLog(part *partition, journaled *journal.Contents) error {
 		CleanShutdown:  part.dir.clean,
 		Adopt:          part.dir.foreign,
 		SyncedAcks:     part.dir.syncedAcks() && !part.dir.sameBoot(),
+		Rebooted:       part.dir.previous != nil && vfs.Rebooted(part.dir.previous.Machine, part.dir.machine),
 	}, journaled)
 	if err == nil && d.cfg.Replicated && !log.Unused() {
 		err = log.Load() // verifies the tail now; see Config.Replicated

@@ -128,7 +128,7 @@ func (m *Member) directoryID(i int) logdir.UUID {
 func (m *Member) isController() bool { return int(m.ID) <= len(m.c.controllers()) }
 
 // bootID returns an ID that changes when the machine is rebooted.
-func (m *Member) bootID(string) string { return fmt.Sprint("boot ", m.boots) }
+func (m *Member) bootID(string) string { return fmt.Sprint("boot-", m.boots) }
 
 // Start starts a new process on the member's files without waiting for it.
 func (m *Member) Start() { m.start(false) }

@@ -197,6 +197,7 @@ func diskError(w *simulation, rng *rand.Rand) bool {
 	n.lostData = true
 	f := n.proc.files
 	f.failAt, f.torn = f.ops+1+rng.IntN(20), rng.IntN(2) == 0
+	f.awaitsSync = !f.torn && f.failAt%2 == 0
 	return true
 }
 

@@ -24,6 +24,8 @@ type files struct {
 	// dieAt and failAt are the operation numbers at which the process is killed or gets an error; 0 disables them.
 	dieAt, failAt int
 	torn          bool // the failing write is torn
+	awaitsSync    bool // the error is postponed until an operation is a sync
+	failedSync    bool // the error hit a sync, whose pages stay readable until the machine loses power
 }
 
 func newFiles(p *process) *files {
@@ -38,6 +40,8 @@ func (f *files) inject(op vfstest.Op, name string) error {
 		return errDead
 	case !op.Changes():
 		return nil
+	case f.awaitsSync && f.ops+1 == f.failAt && op != vfstest.OpSync:
+		f.failAt++
 	}
 	f.ops++
 	switch f.ops {
@@ -53,6 +57,10 @@ func (f *files) inject(op vfstest.Op, name string) error {
 		f.p.failedIO = true
 		if f.torn && op == vfstest.OpWrite {
 			return vfstest.ErrTorn
+		}
+		if op == vfstest.OpSync {
+			f.failedSync = true
+			return vfstest.ErrWriteback
 		}
 		return errIO
 	}

@@ -64,7 +64,7 @@ func must(err error) {
 }
 
 // bootID returns an ID that changes when the machine reboots.
-func (n *node) bootID(string) string { return fmt.Sprint("boot ", n.boots) }
+func (n *node) bootID(string) string { return fmt.Sprint("boot-", n.boots) }
 
 // kill kills the process. All its writes survive, synced or not.
 func (n *node) kill(reason string) {
@@ -119,7 +119,7 @@ func (p *process) cleanUpAfterDeath() {
 	n.proc = nil
 	p.files.unlock()
 	p.disconnectPeers()
-	if p.failedIO { // pages that could not be written are lost
+	if p.failedIO && !p.files.failedSync { // after a failed sync, only the process restarts
 		n.losePower("disk error")
 	}
 	n.startIn(time.Duration(10+n.rng.IntN(500)) * time.Millisecond)

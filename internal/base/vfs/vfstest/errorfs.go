@@ -43,6 +43,10 @@ func (o Op) Changes() bool {
 // ErrTorn can be returned by an Injector for OpWrite. The write then fails after writing half of its bytes.
 var ErrTorn = errors.New("torn write")
 
+// ErrWriteback can be returned by an Injector for OpSync on a Mem. As on Linux, the file's unsynced writes then stay readable, but no
+// later sync makes them durable.
+var ErrWriteback = errors.New("writeback failed")
+
 // Injector is called before each operation; if it returns an error, the operation fails with
 // it. It must be safe for concurrent use.
 type Injector func(op Op, name string) error
@@ -180,18 +184,18 @@ func (f *errorFile) WriteAt(p []byte, off int64) (int, error) {
 	return f.File.WriteAt(p, off)
 }
 
-func (f *errorFile) Sync() error {
-	if err := f.fs.check(OpSync, f.Name()); err != nil {
-		return err
-	}
-	return f.File.Sync()
-}
+func (f *errorFile) Sync() error     { return f.sync(f.File.Sync) }
+func (f *errorFile) Datasync() error { return f.sync(f.File.Datasync) }
 
-func (f *errorFile) Datasync() error {
-	if err := f.fs.check(OpSync, f.Name()); err != nil {
-		return err
+func (f *errorFile) sync(sync func() error) error {
+	err := f.fs.check(OpSync, f.Name())
+	if err == nil {
+		return sync()
 	}
-	return f.File.Datasync()
+	if errors.Is(err, ErrWriteback) {
+		f.File.(*memFile).abandonWrites()
+	}
+	return err
 }
 
 func (f *errorFile) Truncate(size int64) error {

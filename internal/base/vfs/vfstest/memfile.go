@@ -4,6 +4,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"syscall"
 	"time"
 )
@@ -123,6 +124,14 @@ func (f *memFile) Sync() error {
 }
 
 func (f *memFile) Datasync() error { return f.Sync() }
+
+// abandonWrites forgets that the unsynced writes have yet to reach the disk. Only the file's new length still does.
+func (f *memFile) abandonWrites() {
+	f.fs.mu.Lock()
+	defer f.fs.mu.Unlock()
+	truncations := slices.DeleteFunc(f.node.ops, func(op dataOp) bool { return op.data != nil })
+	f.node.ops = append(truncations, dataOp{off: int64(len(f.node.data))})
+}
 
 func (f *memFile) Size() (int64, error) {
 	f.fs.mu.Lock()
