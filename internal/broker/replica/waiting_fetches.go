@@ -90,13 +90,9 @@ func (p *Partition) wakeFetchesLocked() {
 
 	size := p.log.Size()
 	end := p.watermark.Load()
-	stable := unknownOffset
 	for entry := p.fetches; entry != nil; entry = entry.next {
 		if entry.stable != unknownOffset {
-			if stable == unknownOffset {
-				stable, _ = p.log.LastStableOffset(end) // the next read reports any error
-			}
-			if stable > entry.stable {
+			if p.log.MayBeStableBeyond(entry.stable, end) { // a commit round may be the caller, so this must not wait
 				entry.waiter.wake()
 			}
 			continue

@@ -59,6 +59,7 @@ func (l *Log) Close(clean bool) error {
 	}
 
 	l.closed = true
+	l.allowCopies(false)
 	l.chargeProducersLocked() // releases the log's part of the budget, now that it is closed
 	l.loaded.Store(false)
 	if l.loadedState != nil {

@@ -79,6 +79,7 @@ func (l *Log) commitLocked() error {
 	}
 	l.flush.bytes += l.staged.bytes
 	l.flush.sinceSnapshot += l.staged.bytes
+	l.unwritten.Add(l.staged.bytes)
 
 	size += l.staged.bytes
 	l.staged.reset()

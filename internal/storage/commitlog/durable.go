@@ -14,8 +14,10 @@ func (l *Log) DurableEnd() int64 {
 	if l.Load() != nil {
 		return Unknown
 	}
-	return max(l.recoveryPoint.Load(), l.journaled.Load())
+	return l.durableEnd()
 }
+
+func (l *Log) durableEnd() int64 { return max(l.recoveryPoint.Load(), l.journaled.Load()) }
 
 // Tail identifies the batches of a log from offset From, its durable end, to the exclusive offset End.
 type Tail struct {
@@ -23,7 +25,7 @@ type Tail struct {
 	// Unwritten is the number of bytes that the log has committed since the last Sync or StartWriteback.
 	Unwritten int64
 
-	truncations int   // flushState.truncations when the batches were copied
+	truncations int32 // Log.truncations when the batches were copied
 	batches     Slice // valid only during CopyTail
 }
 
@@ -40,19 +42,17 @@ func (t *Tail) CopyTo(dst []byte) bool {
 	return err == nil && header.BaseOffset == t.From
 }
 
-// CopyTail passes the batches above DurableEnd to add, which copies them to a journal. add is called with the log locked, which
-// orders it with Env.Truncating, and not at all if there are no such batches. Once the copy is durable, the caller passes the result
-// to MarkJournaled.
+// CopyTail passes the batches above DurableEnd to add, which copies them to a journal. add is ordered with Env.Truncating, and is not
+// called if there are no such batches. Once the copy is durable, the caller passes the result to MarkJournaled. Neither call waits for
+// another operation of the log.
 //
-// If ok is false, the caller must use Sync instead. That is the case if the batches span segments, if the log IsNew, or if add returns
-// false.
+// If ok is false, the caller must use Sync instead. That is the case if the batches span segments, if the log IsNew or is being
+// truncated, or if add returns false.
 func (l *Log) CopyTail(add func(Tail) bool) (tail Tail, ok bool) {
-	l.mu.Lock()
-	ok = l.loaded.Load() && l.failed == nil && !l.isNewLocked()
-	if ok {
-		tail = Tail{From: l.DurableEnd(), End: l.end.Load(), Unwritten: l.flush.bytes - l.flush.started, truncations: l.flush.truncations}
-	}
-	l.mu.Unlock()
+	l.journalMu.Lock()
+	ok = l.loaded.Load() && !l.noCopies && !l.IsNew()
+	tail = Tail{From: l.durableEnd(), End: l.end.Load(), Unwritten: l.unwritten.Load(), truncations: l.truncations.Load()}
+	l.journalMu.Unlock()
 	if !ok || tail.From == tail.End {
 		return tail, ok
 	}
@@ -65,20 +65,23 @@ func (l *Log) CopyTail(add func(Tail) bool) (tail Tail, ok bool) {
 	}
 	tail.batches = slice
 
-	// mu was not held during the read. After a truncation, the copy would bring back removed batches.
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return tail, !l.closed && l.flush.truncations == tail.truncations && add(tail)
+	l.journalMu.Lock()
+	defer l.journalMu.Unlock()
+	return tail, l.hasTail(tail) && add(tail)
+}
+
+// hasTail reports whether the log is still in use, and no truncation has begun since CopyTail found t. The caller holds journalMu.
+func (l *Log) hasTail(t Tail) bool { return !l.noCopies && l.truncations.Load() == t.truncations }
+
+// allowCopies sets whether CopyTail and MarkJournaled succeed. It waits for a running call of either.
+func (l *Log) allowCopies(allowed bool) {
+	l.journalMu.Lock()
+	defer l.journalMu.Unlock()
+	l.noCopies = !allowed
 }
 
 // IsNew reports whether a power failure could lose the log's directory or its topic ID. A journal cannot restore those.
-func (l *Log) IsNew() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.loadedState != nil && l.isNewLocked()
-}
-
-func (l *Log) isNewLocked() bool { return l.flush.parentDirty || l.flush.parentSyncing }
+func (l *Log) IsNew() bool { return l.isNew.Load() }
 
 // SyncIdentity makes the directory and the topic ID of the log durable, but no records. Its three syncs do not depend on each
 // other, and run on the given number of goroutines. An error fails the log.
@@ -104,16 +107,16 @@ func (l *Log) SyncIdentity(threads int) error {
 	case err != nil:
 		return l.failLocked("sync", err)
 	}
-	l.flush.parentDirty = false
+	l.isNew.Store(false)
 	return l.failed
 }
 
-// MarkJournaled advances DurableEnd to the end of a tail. It returns false, and does nothing, if the log has been truncated since
-// CopyTail.
+// MarkJournaled advances DurableEnd to the end of a tail. It returns false, and does nothing, if the log has been truncated, has failed or
+// was closed since CopyTail.
 func (l *Log) MarkJournaled(t Tail) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.loadedState == nil || l.flush.truncations != t.truncations {
+	l.journalMu.Lock()
+	defer l.journalMu.Unlock()
+	if !l.hasTail(t) {
 		return false
 	}
 	l.journaled.Store(max(l.journaled.Load(), t.End))
@@ -122,17 +125,13 @@ func (l *Log) MarkJournaled(t Tail) bool {
 
 // StartWriteback starts writing the active segment to the disk, so that the next Sync has little left to do.
 func (l *Log) StartWriteback() {
-	l.mu.Lock()
-	list := l.segmentList()
-	if l.closed || len(list) == 0 {
-		l.mu.Unlock()
+	_, active, _ := l.tail()
+	if active == nil {
 		return
 	}
-	l.flush.started = l.flush.bytes
-	handle, err := l.openLog(list[len(list)-1])
-	l.mu.Unlock()
 
-	if err == nil { // otherwise Sync reports it
+	l.unwritten.Store(0)
+	if handle, err := l.openLog(active); err == nil { // otherwise Sync reports it
 		vfs.StartWriteback(handle.file)
 		handle.release()
 	}

@@ -3,7 +3,9 @@ package commitlog
 import (
 	"errors"
 	"fmt"
+	"io"
 	"math"
+	"slices"
 	"sync/atomic"
 
 	"github.com/brolga-io/brolga/internal/base/vfs"
@@ -19,11 +21,12 @@ type Future struct {
 	dir  string
 	pace func(bytes int) error
 
-	copies map[*segment]*segmentCopy
-	lost   []string // names of the lost files that have been copied
-	buf    []byte
-	end    atomic.Int64
-	bytes  atomic.Int64
+	copies    map[*segment]*segmentCopy
+	snapshots map[int64]uint32 // checksums of the copied producer snapshots, by offset
+	lost      []string         // names of the lost files that have been copied
+	buf       []byte
+	end       atomic.Int64
+	bytes     atomic.Int64
 }
 
 // segmentCopy tracks the progress of copying one segment.
@@ -49,7 +52,7 @@ const (
 // NewFuture prepares a copy of l in dir, which must exist and contain only partition.metadata. pace is called after
 // each chunk is copied. It may block, and an error aborts Copy.
 func NewFuture(l *Log, dir string, pace func(bytes int) error) *Future {
-	return &Future{l: l, dir: dir, pace: pace, copies: map[*segment]*segmentCopy{}}
+	return &Future{l: l, dir: dir, pace: pace, copies: map[*segment]*segmentCopy{}, snapshots: map[int64]uint32{}}
 }
 
 // Dir returns the directory of the copy.
@@ -69,6 +72,14 @@ func (f *Future) Copy() error {
 	}
 
 	for {
+		f.l.mu.Lock()
+		snapshots := slices.Clone(f.l.snapshots)
+		f.l.mu.Unlock()
+		// A snapshot ends early if it is replaced meanwhile. TakeOver then copies it.
+		if err := f.copySnapshots(snapshots); err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
+			return err
+		}
+
 		// A round does not hold layoutMu, so a segment can vanish while it is copied. A read error counts only if the list is
 		// unchanged.
 		before := f.l.segments.Load()
@@ -80,6 +91,29 @@ func (f *Future) Copy() error {
 			return f.copyLostFiles()
 		}
 	}
+}
+
+// copySnapshots copies the producer snapshots at the given offsets, unless their copies are current. There is one for each segment, so
+// TakeOver must not have to copy them all.
+func (f *Future) copySnapshots(offsets []int64) error {
+	for _, offset := range offsets {
+		copied, ok := f.snapshots[offset]
+		// A log that verifies its files knows the checksum of each snapshot that it has written.
+		if sum, known := f.l.snapshotSum(offset); ok && f.l.env.VerifyFiles && (!known || sum == copied) {
+			continue
+		}
+
+		delete(f.snapshots, offset)
+		copied, err := f.copyFile(offsetName(offset, snapshotSuffix))
+		if err != nil {
+			return err
+		}
+		f.snapshots[offset] = copied
+		if err := f.pace(0); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // copyRound copies the current contents of the segments and returns the number of bytes copied.
@@ -94,7 +128,9 @@ func (f *Future) copyRound(list []*segment) (copied int64, err error) {
 		if err != nil {
 			return copied, err
 		}
-		f.updateProgress(list)
+		if n > 0 { // the update visits every segment
+			f.updateProgress(list)
+		}
 	}
 	f.updateProgress(list)
 	return copied, nil

@@ -2,9 +2,11 @@ package commitlog
 
 import (
 	"errors"
+	"hash/crc32"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/base/vfs"
@@ -74,6 +76,9 @@ func (f *Future) completeLocked(list []*segment) error {
 	if _, err := f.copyRound(list); err != nil {
 		return err
 	}
+	if err := f.copySnapshots(l.snapshots); err != nil {
+		return err
+	}
 	if err := f.removeObsolete(list); err != nil {
 		return err
 	}
@@ -88,9 +93,6 @@ func (f *Future) completeLocked(list []*segment) error {
 		for _, suffix := range segmentSuffixes[1:] {
 			names = append(names, offsetName(list[n-1].base, suffix))
 		}
-	}
-	for _, offset := range l.snapshots {
-		names = append(names, offsetName(offset, snapshotSuffix))
 	}
 	if l.tier != nil {
 		names = append(names, offsetName(l.tier.marker, tieredMarkerSuffix))
@@ -129,7 +131,7 @@ func (f *Future) writeEpochsLocked() error {
 	return f.targetErr(vfs.WriteFileAtomic(l.env.FS, f.path(epochCheckpointName), b))
 }
 
-// removeObsolete removes files that an earlier TakeOver copied and that a truncation may have made obsolete.
+// removeObsolete removes the copied files that the log no longer has, or that a truncation may have made obsolete.
 func (f *Future) removeObsolete(list []*segment) error {
 	entries, err := f.l.env.FS.ReadDir(f.dir)
 	if err != nil {
@@ -144,9 +146,14 @@ func (f *Future) removeObsolete(list []*segment) error {
 	for _, e := range entries {
 		offset, suffix, ok := parseOffsetName(e.Name())
 		ofCurrentSegment := isSegmentSuffix(suffix) && bases[offset]
-		stale := (ok && !ofCurrentSegment) || strings.HasPrefix(e.Name(), epochCheckpointName)
+		_, hasSnapshot := slices.BinarySearch(f.l.snapshots, offset)
+		current := ofCurrentSegment || (suffix == snapshotSuffix && hasSnapshot)
+		stale := (ok && !current) || strings.HasPrefix(e.Name(), epochCheckpointName)
 		if !stale || IsLostFile(e.Name()) {
 			continue
+		}
+		if suffix == snapshotSuffix {
+			delete(f.snapshots, offset)
 		}
 		if err := f.l.removeIfExists(f.path(e.Name())); err != nil {
 			return f.targetErr(err)
@@ -161,7 +168,11 @@ func (l *Log) switchDirLocked(dir string, list []*segment) {
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()
 
+	// The old directory's journal must get no entry after the owner has discarded those of this log.
+	l.journalMu.Lock()
 	l.dir.Store(&dir)
+	l.journalMu.Unlock()
+
 	moved := make([]*segment, len(list))
 	var tail *segment
 	var size int64
@@ -181,7 +192,8 @@ func (l *Log) switchDirLocked(dir string, list []*segment) {
 
 	l.readHints.clear()
 	// The copy is fully synced, so nothing is dirty and the recovery point is the log end.
-	l.flush = flushState{truncations: l.flush.truncations, sinceSnapshot: l.flush.sinceSnapshot}
+	l.flush = flushState{sinceSnapshot: l.flush.sinceSnapshot}
+	l.isNew.Store(false)
 	l.recoveryPoint.Store(l.end.Load())
 	// The files of these segments are removed with the old directory.
 	l.deletedSegments, l.expired = nil, nil
@@ -199,25 +211,25 @@ func (f *Future) create(name string, empty bool) (vfs.File, error) {
 	return file, f.targetErr(err)
 }
 
-// copyFile copies and syncs a small file. It returns false if the file does not exist.
-func (f *Future) copyFile(name string) (bool, error) {
+// copyFile copies and syncs a small file, if it exists, and returns the checksum of the copy.
+func (f *Future) copyFile(name string) (sum uint32, err error) {
 	src, err := f.l.env.FS.Open(f.l.join(name), os.O_RDONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {
-		return false, f.targetErr(f.l.removeIfExists(f.path(name))) // an earlier round may have copied it
+		return 0, f.targetErr(f.l.removeIfExists(f.path(name))) // an earlier round may have copied it
 	}
 	if err != nil {
-		return false, f.l.storageErr("open", err)
+		return 0, f.l.storageErr("open", err)
 	}
 	defer src.Close()
 
 	size, err := src.Size()
 	if err != nil {
-		return false, f.l.storageErr("read", err)
+		return 0, f.l.storageErr("read", err)
 	}
 
 	dst, err := f.create(name, true)
 	if err != nil {
-		return false, err
+		return 0, err
 	}
 	defer dst.Close()
 
@@ -227,13 +239,14 @@ func (f *Future) copyFile(name string) (bool, error) {
 	for at := int64(0); at < size; {
 		b := f.buf[:min(futureChunk, size-at)]
 		if err := vfs.ReadFull(src, b, at); err != nil {
-			return false, f.l.storageErr("read", err)
+			return 0, f.l.storageErr("read", err)
 		}
 		if _, err := dst.WriteAt(b, at); err != nil {
-			return false, f.targetErr(err)
+			return 0, f.targetErr(err)
 		}
+		sum = crc32.Update(sum, crc32.IEEETable, b)
 		at += int64(len(b))
 	}
 
-	return true, f.targetErr(dst.Datasync())
+	return sum, f.targetErr(dst.Datasync())
 }

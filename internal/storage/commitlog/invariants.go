@@ -19,7 +19,7 @@ func (l *Log) checkInvariants() error {
 
 func (l *Log) checkOffsetInvariants() error {
 	start, end := l.start.Load(), l.end.Load()
-	durable := max(l.recoveryPoint.Load(), l.journaled.Load())
+	durable := l.durableEnd()
 	switch {
 	case start > end || end > l.next:
 		return fmt.Errorf("the start offset %d, end offset %d and next offset %d are out of order", start, end, l.next)

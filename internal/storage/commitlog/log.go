@@ -55,7 +55,9 @@ type Log struct {
 	start         atomic.Int64             // log start offset
 	end           atomic.Int64             // log end offset visible to readers
 	recoveryPoint atomic.Int64
-	journaled     atomic.Int64 // see DurableEnd; changed under mu
+	journaled     atomic.Int64 // see DurableEnd; changed under journalMu
+	unwritten     atomic.Int64 // see Tail.Unwritten
+	isNew         atomic.Bool  // see IsNew
 	fence         atomic.Int32 // lowest leader epoch that may append
 	segments      atomic.Pointer[[]*segment]
 	truncations   atomic.Int32 // number of truncations
@@ -72,6 +74,11 @@ type Log struct {
 	tailSeg  *segment // nil until the first segment is created
 	tailSize int64    // size of tailSeg at the end offset
 	tailEnd  int64    // log end offset
+
+	// journalMu orders the owner's copies for its journal with truncations, moves and Close. One round serves all logs of a data directory,
+	// so it must not wait for mu, which slow operations hold. journalMu is acquired after indexMu, and is never held across a sync.
+	journalMu sync.Mutex
+	noCopies  bool // the log is being truncated, has failed or is closed
 
 	// retentionMu serializes EnforceRetention, so that segments are renamed in order. It is acquired before layoutMu.
 	retentionMu sync.Mutex
@@ -257,6 +264,7 @@ func (l *Log) publish(end int64, seg *segment, size int64) {
 func (l *Log) failLocked(op string, err error) error {
 	if l.failed == nil {
 		l.failed = l.storageErr(op, err)
+		l.allowCopies(false)
 		if l.loadedState != nil {
 			l.staged.reset()
 		}

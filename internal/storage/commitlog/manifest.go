@@ -208,11 +208,17 @@ func (l *Log) recordSnapshot(offset int64, b []byte) {
 	state.snapshots[offset] = crc32.ChecksumIEEE(b)
 }
 
+// snapshotSum returns the checksum of the producer snapshot at offset, if the manifest or recordSnapshot has supplied it.
+func (l *Log) snapshotSum(offset int64) (sum uint32, known bool) {
+	l.manifest.snapshotMu.Lock()
+	defer l.manifest.snapshotMu.Unlock()
+	sum, known = l.manifest.snapshots[offset]
+	return sum, known
+}
+
 // decodeSnapshot decodes the producer snapshot at offset. It returns errBadSnapshot if the log wrote other contents there.
 func (l *Log) decodeSnapshot(offset int64, b []byte) (*producers, error) {
-	l.manifest.snapshotMu.Lock()
-	sum, known := l.manifest.snapshots[offset]
-	l.manifest.snapshotMu.Unlock()
+	sum, known := l.snapshotSum(offset)
 	if known && sum != crc32.ChecksumIEEE(b) {
 		return nil, errBadSnapshot
 	}

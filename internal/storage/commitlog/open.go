@@ -120,7 +120,7 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 		list = append(list, newSegment(f.base, f.size))
 	}
 	l.segments.Store(&list)
-	l.flush.parentDirty = len(list) == 0 // the directory of a log without segments may be new
+	l.isNew.Store(len(list) == 0) // the directory of a log without segments may be new
 	l.snapshots = files.snapshots
 
 	l.restoreHistoryLocked(saved)

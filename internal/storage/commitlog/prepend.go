@@ -302,7 +302,8 @@ func (l *Log) SyncAll() error {
 	l.mu.Lock()
 	err := l.checkWritableLocked()
 	if err == nil {
-		l.flush.dirDirty, l.flush.parentDirty = true, true
+		l.flush.dirDirty = true
+		l.isNew.Store(true)
 	}
 	l.mu.Unlock()
 

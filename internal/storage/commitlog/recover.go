@@ -96,7 +96,7 @@ func (l *Log) recoverOnceLocked() error {
 	// A killed process may leave files whose directory entries have not been synced.
 	last := list[len(list)-1].base
 	l.flush.dirDirty = max(scan.next, last+1) > l.flushedLocked()
-	l.flush.parentDirty = l.flush.dirDirty
+	l.isNew.Store(l.flush.dirDirty)
 	if l.flush.dirDirty {
 		l.flush.segmentsCreated++ // makes the next roll sync the directory, unless a Sync comes first
 	}

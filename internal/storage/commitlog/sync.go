@@ -12,14 +12,10 @@ import (
 // flushState tracks the changes since the last Sync. It is guarded by Log.mu.
 type flushState struct {
 	dirDirty      bool    // files were created, renamed or removed
-	parentDirty   bool    // the log's directory may be new
-	parentSyncing bool    // a running Sync has taken over parentDirty
 	records       int64   // appended records
 	bytes         int64   // appended bytes
-	started       int64   // those of them that StartWriteback has covered
 	sinceSnapshot int64   // appended bytes since the last producer snapshot
 	txnDirty      []int64 // base offsets of segments with new transaction index entries
-	truncations   int     // lets Sync detect a concurrent truncation
 	// segmentsCreated counts the segments that were created, and segmentsDurable those of them whose directory entries Sync has
 	// synced.
 	segmentsCreated, segmentsDurable int
@@ -97,7 +93,9 @@ func (l *Log) finishSync(job *syncJob) error {
 		return l.failLocked("sync", err)
 	}
 
-	l.flush.parentSyncing = false
+	if job.syncParent {
+		l.isNew.Store(false)
+	}
 	if job.syncDir {
 		l.flush.segmentsDurable = job.segmentsCreated
 	}
@@ -105,7 +103,7 @@ func (l *Log) finishSync(job *syncJob) error {
 	// Appends have continued during the fsyncs, so only job.end is known to be durable. After a truncation not even that is,
 	// because unsynced batches may have reused the offsets below it.
 	point := job.end
-	if l.flush.truncations != job.truncations {
+	if l.truncations.Load() != job.truncations {
 		point = min(point, l.end.Load(), l.recoveryPoint.Load())
 	}
 	if point > l.recoveryPoint.Load() {
@@ -124,7 +122,7 @@ type syncJob struct {
 	syncDir, syncParent bool      // whether to sync the log's directory, and its parent with partition.metadata
 	end                 int64     // the recovery point after the job
 	partial             bool      // end is the base offset of a segment that is left for the next job
-	truncations         int       // flushState.truncations when the job began
+	truncations         int32     // Log.truncations when the job began
 	segmentsCreated     int       // flushState.segmentsCreated when the job began
 }
 
@@ -161,9 +159,9 @@ func (l *Log) beginSync() (*syncJob, error) {
 		l:               l,
 		end:             end,
 		syncDir:         l.flush.dirDirty,
-		syncParent:      l.flush.parentDirty,
+		syncParent:      l.isNew.Load(),
 		txnIndexes:      l.flush.txnDirty,
-		truncations:     l.flush.truncations,
+		truncations:     l.truncations.Load(),
 		segmentsCreated: l.flush.segmentsCreated,
 		epochs:          l.epochsToWriteLocked(),
 	}
@@ -174,11 +172,10 @@ func (l *Log) beginSync() (*syncJob, error) {
 
 	// The job has taken over the dirty state. Changes from here on are left for the next one.
 	l.flush.dirDirty = false
-	l.flush.parentDirty = false
-	l.flush.parentSyncing = job.syncParent
 	l.flush.txnDirty = nil
 	l.flush.records = 0
-	l.flush.bytes, l.flush.started = 0, 0
+	l.flush.bytes = 0
+	l.unwritten.Store(0)
 	return job, nil
 }
 
@@ -314,9 +311,12 @@ func (l *Log) syncPartitionMetadata() error {
 // lowerRecoveryPointLocked prepares for a truncation to offset. The lower recovery point must be durable before any
 // data is removed; otherwise a crash would look like corruption.
 func (l *Log) lowerRecoveryPointLocked(offset int64) error {
-	// A truncation above the recovery point counts too, because a running Sync may be about to advance the point past it.
-	l.flush.truncations++
+	// A copy for the journal would bring back the removed batches, so none is made until afterTruncateLocked.
+	l.journalMu.Lock()
+	l.noCopies = true
 	l.journaled.Store(min(l.journaled.Load(), offset))
+	l.journalMu.Unlock()
+
 	if f := l.env.Truncating; f != nil {
 		if err := f(l.Dir(), offset); err != nil {
 			return l.failLocked("truncate the journal of", err)

@@ -11,8 +11,8 @@ import (
 // noTruncation means that nothing was truncated since the last compaction.
 const noTruncation = math.MaxInt64
 
-// recordTruncation records a truncation to offset, so that readers and compactions can detect it. The caller must hold
-// mu.
+// recordTruncation records a truncation to offset, so that readers, syncs and compactions can detect it. The caller must
+// hold mu.
 func (l *Log) recordTruncation(offset int64) {
 	l.truncations.Add(1)
 	l.truncatePinsLocked(offset)
@@ -181,6 +181,7 @@ func (l *Log) afterTruncateLocked(seg *segment, end int64) error {
 	if err := l.syncDir(); err != nil {
 		return l.failLocked("sync", err)
 	}
+	l.allowCopies(true)
 	return nil
 }
 

@@ -38,7 +38,20 @@ func (l *Log) LastStableOffset(highWatermark int64) (int64, error) {
 	if err := l.loadProducersLocked(); err != nil {
 		return 0, err
 	}
+	return l.lastStableLocked(highWatermark), nil
+}
 
+// MayBeStableBeyond reports whether LastStableOffset may exceed offset. It returns true rather than wait for the log.
+func (l *Log) MayBeStableBeyond(offset, highWatermark int64) bool {
+	if !l.mu.TryLock() {
+		return true
+	}
+	defer l.mu.Unlock()
+	return l.loadedState == nil || l.producers == nil || l.lastStableLocked(highWatermark) > offset
+}
+
+// lastStableLocked implements LastStableOffset for a log whose producers are loaded.
+func (l *Log) lastStableLocked(highWatermark int64) int64 {
 	// A transaction is decided once the high watermark has passed its marker.
 	n := 0
 	for _, t := range l.unreplicatedTxns {
@@ -55,7 +68,7 @@ func (l *Log) LastStableOffset(highWatermark int64) (int64, error) {
 	}
 	l.updateTxnStateLocked()
 	// A transaction may have begun among records that have since been deleted.
-	return max(lso, min(l.start.Load(), highWatermark)), nil
+	return max(lso, min(l.start.Load(), highWatermark))
 }
 
 // Values of Log.txnState, which tracks whether LastStableOffset must consider any transactions.

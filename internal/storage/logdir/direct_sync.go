@@ -12,6 +12,8 @@ const (
 	directSyncThreads = 16
 	// streamLinger is how long the streams wait for the requests that their previous acknowledgements have released.
 	streamLinger = 500 * time.Microsecond
+	// streamPatience is how long the streams wait for each other's syncs.
+	streamPatience = 200 * time.Millisecond
 )
 
 // syncDirectly serves a request of the current round with a sync of the log itself.
@@ -49,11 +51,29 @@ func (d *Dirs) runStreamSyncs(dir *dataDir) {
 			log.StartWriteback()
 		}
 		last := len(logs) - 1
-		d.runDirectSync(dir, logs[last])
-		_ = sched.Scheduler{}.Parallel(last, last, func(i int) error {
-			d.runDirectSync(dir, logs[i]) // it passes its error to the waiters
-			return nil
+		d.syncStreams(dir, logs[last:])
+		d.syncStreams(dir, logs[:last])
+	}
+}
+
+// syncStreams syncs logs concurrently. After streamPatience, it leaves the remaining syncs running, so that a log that is busy with a slow
+// operation does not stall the other streams.
+func (d *Dirs) syncStreams(dir *dataDir, logs []*commitlog.Log) {
+	done := make(chan struct{}, len(logs))
+	for _, log := range logs {
+		d.commitWg.Go(func() {
+			d.runDirectSync(dir, log)
+			done <- struct{}{}
 		})
+	}
+
+	patience := time.After(streamPatience)
+	for range logs {
+		select {
+		case <-done:
+		case <-patience:
+			return
+		}
 	}
 }
 

@@ -25,7 +25,7 @@ const (
 
 // groupCommit makes the logs of one directory durable on request, for log.durability=fsync. All requests that arrive during one
 // round are served by the next, with one sync of the journal. Logs that cannot use the journal are synced directly, on other
-// goroutines, so that they do not delay the rounds.
+// goroutines, so that they do not delay the rounds. A round never acquires a log's mutex, and neither may its waiters.
 type groupCommit struct {
 	mu      sync.Mutex
 	next    []commitRequest // requests for the next round
