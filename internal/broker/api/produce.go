@@ -36,9 +36,10 @@ type produceRun struct {
 	elements   int // of all requests so far; an element is a topic or a partition
 	staged     []stagedBatch
 	dirty      []dirtyPartition
-	hints      []int32        // leader hints of the current response
-	lastTopic  *replica.Topic // topic of the last partition that was found
-	lastStaged replica.Staged // position of the last staged batch
+	dirtyParts []*replica.Partition // the partition of each element of dirty
+	hints      []int32              // leader hints of the current response
+	lastTopic  *replica.Topic       // topic of the last partition that was found
+	lastStaged replica.Staged       // position of the last staged batch
 
 	mayWrite, mayTransact writeDecision // cached decisions, based on the run's image
 	quotas                produceQuotas
@@ -67,7 +68,6 @@ type stagedBatch struct {
 
 // dirtyPartition is a partition with staged batches.
 type dirtyPartition struct {
-	part    *replica.Partition
 	traffic replica.Traffic
 	err     error // result of its commit
 
@@ -303,10 +303,11 @@ func (r *produceRun) stageWithResponse(b []byte, topic *produceTopic, j, respons
 // of its error code in the responses.
 func (r *produceRun) recordStaged(part *replica.Partition, size, responseIndex, errorAt int) {
 	n, clientID := len(r.dirty), stateOf(r.conn).clientID
-	if n == 0 || r.dirty[n-1].part != part || r.dirty[n-1].clientID != clientID {
+	if n == 0 || r.dirtyParts[n-1] != part || r.dirty[n-1].clientID != clientID {
 		// The same partition may occur again later in the run. Committing it twice is cheaper than
 		// searching for it among thousands.
-		r.dirty = append(r.dirty, dirtyPartition{part: part, topic: r.lastTopic.ID, clientID: clientID})
+		r.dirty = append(r.dirty, dirtyPartition{topic: r.lastTopic.ID, clientID: clientID})
+		r.dirtyParts = append(r.dirtyParts, part)
 		n++
 	}
 
@@ -328,22 +329,7 @@ func (r *produceRun) recordStaged(part *replica.Partition, size, responseIndex, 
 
 // Commit implements server.Run.
 func (r *produceRun) Commit() error {
-	for i := range r.dirty {
-		dirty := &r.dirty[i]
-		dirty.err = dirty.part.Write()
-		dirty.part.RecordTraffic(dirty.traffic)
-		if dirty.err == nil {
-			counter := r.api.beginFlow(r.conn, dirty.clientID, r.begin).Counter(flow.Produce, dirty.topic)
-			counter.Add(dirty.traffic.Records-dirty.duplicates.Records, dirty.traffic.Bytes-dirty.duplicates.Bytes)
-		}
-	}
-
-	// The first request for a sync starts a round, which would otherwise miss the partitions that are written after it.
-	for i := range r.dirty {
-		if dirty := &r.dirty[i]; dirty.err == nil {
-			dirty.part.SyncSoon()
-		}
-	}
+	replica.CommitAll(r.dirtyParts, r.recordWritten)
 
 	// The session or the leadership may have ended after a batch was staged, while a later one waited.
 	alive := len(r.staged) > 0 && r.api.Replicas.Alive()
@@ -377,6 +363,17 @@ func (r *produceRun) Commit() error {
 		r.quotas = produceQuotas{}
 	}
 	return failed
+}
+
+// recordWritten records the result of writing the batches of a dirty partition.
+func (r *produceRun) recordWritten(i int, err error) {
+	dirty := &r.dirty[i]
+	dirty.err = err
+	r.dirtyParts[i].RecordTraffic(dirty.traffic)
+	if err == nil {
+		counter := r.api.beginFlow(r.conn, dirty.clientID, r.begin).Counter(flow.Produce, dirty.topic)
+		counter.Add(dirty.traffic.Records-dirty.duplicates.Records, dirty.traffic.Bytes-dirty.duplicates.Bytes)
+	}
 }
 
 // measure records what is known about the run's requests. The server records the rest when it has sent their responses.
@@ -431,13 +428,14 @@ func (r *produceRun) recycle() {
 	clear(r.req.partitions)
 	clear(r.staged)
 	clear(r.dirty)
+	clear(r.dirtyParts)
 	r.conn = nil
 	r.out = nil
 	r.image = nil
 	r.lastTopic = nil
 	r.elements = 0
 	r.req.clientID, r.req.transactionalID = nil, nil
-	r.staged, r.dirty = r.staged[:0], r.dirty[:0]
+	r.staged, r.dirty, r.dirtyParts = r.staged[:0], r.dirty[:0], r.dirtyParts[:0]
 
 	// One large request must not leave its slices in the pool.
 	if max(cap(r.req.partitions), cap(r.req.topics), cap(r.staged)) > maxKeptProduceElements {

@@ -123,13 +123,13 @@ func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 	}
 	state.mu.Unlock()
 
-	// The flusher is set before syncEarlierRecords starts, so that each record is synced by one or the other.
+	// The syncer is set before syncEarlierRecords starts, so that each record is synced by one or the other.
 	switch {
 	case n.broker == nil:
 	case fsync:
-		n.broker.replicas.SetFlusher(n.dirs)
+		n.broker.replicas.SetSyncer(n.dirs)
 	default:
-		n.broker.replicas.SetFlusher(nil)
+		n.broker.replicas.SetSyncer(nil)
 	}
 	if fsync && !firstImage {
 		state.syncing.Go(func() { n.syncEarlierRecords(switches) })

@@ -133,7 +133,7 @@ func TestCorruptLeaderResignsAndIsRepaired(t *testing.T) {
 		inLab(t, func(t *testing.T, l *lab) {
 			for _, b := range l.brokers {
 				if field == recordBytes {
-					b.set.SetFlusher(b.logs)
+					b.set.SetSyncer(b.logs)
 				}
 			}
 			l.topic("t", 1, 2, 3)

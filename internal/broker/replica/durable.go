@@ -8,21 +8,21 @@ import (
 	"github.com/brolga-io/brolga/internal/storage/logdir"
 )
 
-// Flusher makes logs durable; *logdir.Dirs implements it. A Set with a Flusher runs with log.durability=fsync, where
+// Syncer makes logs durable; *logdir.Dirs implements it. A Set with a Syncer runs with log.durability=fsync, where
 // only synced records count as replicated, including on the leader. The high watermark therefore never covers a record
 // that a power failure of all brokers could lose.
 //
 // A follower reports its synced offset in the DurableEndOffset field of its fetch requests. Without it, none of its records count.
-type Flusher interface {
+type Syncer interface {
 	// SyncSoon schedules a sync of the log, batched with other requests, and notifies the waiter when it completes. It
 	// does not block.
 	SyncSoon(l *commitlog.Log, to logdir.Waiter)
 }
 
-// SetFlusher enables log.durability=fsync, or disables it if f is nil. It may be called while partitions are active.
+// SetSyncer enables log.durability=fsync, or disables it if f is nil. It may be called while partitions are active.
 // When fsync is enabled, the leaders' logs are synced immediately, and a follower's records count once it has reported
 // its synced offset.
-func (s *Set) SetFlusher(f Flusher) {
+func (s *Set) SetSyncer(f Syncer) {
 	if f == nil {
 		s.durable.Store(nil)
 	} else {
@@ -30,59 +30,56 @@ func (s *Set) SetFlusher(f Flusher) {
 	}
 
 	s.All(func(p *Partition) {
-		p.recomputeAckedOffsets(f != nil)
+		p.resetDurability(f != nil)
 		if p.lead.Load() != nil && p.log.Loaded() {
-			p.SyncSoon()
 			p.advance()
 		}
 	})
 }
 
-// flusher returns nil with log.durability=os.
-func (s *Set) flusher() Flusher {
+// syncer returns nil with log.durability=os.
+func (s *Set) syncer() Syncer {
 	if f := s.durable.Load(); f != nil {
 		return *f
 	}
 	return nil
 }
 
-// recomputeAckedOffsets recomputes the acknowledged offset of each follower. A follower may have reported its synced offset
-// earlier, and does not repeat it until it changes.
-func (p *Partition) recomputeAckedOffsets(fsync bool) {
+// resetDurability prepares for another Syncer, and recomputes the acknowledged offset of each follower. A follower may have reported its
+// synced offset earlier, and does not repeat it until it changes.
+func (p *Partition) resetDurability(fsync bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.syncing = false
 	for i := range p.remotes {
 		p.remotes[i].updateAckedOffset(fsync)
 	}
 }
 
-// ackedEnd returns the exclusive offset up to which this replica may acknowledge records.
-func (p *Partition) ackedEnd() int64 {
-	if p.topic.set.flusher() == nil {
-		return p.log.EndOffset()
+// ackedEndLocked returns the exclusive offset up to which this leader may acknowledge records. If the log has later ones and no sync is
+// under way, it also returns the Syncer, which the caller must ask for one after it has released mu.
+//
+// Both results follow from one reading of the durable end. A background flush raises that without notifying anybody, so a second reading
+// could find nothing to sync although the first has left records unacknowledged.
+func (p *Partition) ackedEndLocked() (acked int64, mustAsk Syncer) {
+	syncer, end := p.topic.set.syncer(), p.log.EndOffset()
+	if syncer == nil {
+		return end, nil
 	}
-	return p.log.DurableEnd()
+
+	acked = p.log.DurableEnd()
+	if acked >= end || p.syncing {
+		return acked, nil
+	}
+	p.syncing = true
+	return acked, syncer
 }
 
-// SyncSoon requests a sync of the leader's log without waiting for it, and has the high watermark advance once the log is durable. It does
-// nothing with log.durability=os. Callers notify the followers first, so that all disks sync in parallel.
-func (p *Partition) SyncSoon() {
-	flusher := p.topic.set.flusher()
-	if flusher == nil {
-		return
-	}
-
-	if p.log.DurableEnd() < p.log.EndOffset() {
-		flusher.SyncSoon(p.log, p)
-		return
-	}
-	// A background flush may have synced the records since the caller wrote them, and it notifies nobody.
-	p.advance()
-}
-
-// Synced implements logdir.Waiter. After a failed sync nothing is acknowledged: the directory
-// is offline.
+// Synced implements logdir.Waiter. After a failed sync nothing is acknowledged: the directory is offline.
 func (p *Partition) Synced(err error) {
+	p.mu.Lock()
+	p.syncing = false
+	p.mu.Unlock()
 	if err == nil {
 		p.advance()
 	}
@@ -104,16 +101,16 @@ const (
 // syncAppended syncs the records of one fetch response before the next request reports them. Fetching pauses while all
 // affected partitions are synced together, which acts as the follower's group commit.
 func (f *fetcher) syncAppended() {
-	unsynced, flusher := f.unsynced, f.set.flusher()
+	unsynced, syncer := f.unsynced, f.set.syncer()
 	f.unsynced = f.unsynced[:0]
 	defer clear(unsynced)
-	if len(unsynced) == 0 || flusher == nil {
+	if len(unsynced) == 0 || syncer == nil {
 		return
 	}
 
 	done := make(followerSync, len(unsynced))
 	for _, followed := range unsynced {
-		flusher.SyncSoon(followed.p.log, done)
+		syncer.SyncSoon(followed.p.log, done)
 	}
 
 	patience := time.NewTimer(syncPatience)
@@ -148,7 +145,7 @@ func (fp *followedPartition) hasUnsynced() bool { return fp.p.log.DurableEnd() <
 
 // markUnsynced has syncAppended sync a partition's log if that is necessary.
 func (f *fetcher) markUnsynced(followed *followedPartition) {
-	if f.set.flusher() != nil && followed.hasUnsynced() {
+	if f.set.syncer() != nil && followed.hasUnsynced() {
 		f.unsynced = append(f.unsynced, followed)
 	}
 }
@@ -156,7 +153,7 @@ func (f *fetcher) markUnsynced(followed *followedPartition) {
 // checkDurability resets the fetch session if log.durability has changed. The leader needs a new report for every
 // partition, and earlier appends were not tracked for syncing.
 func (f *fetcher) checkDurability() {
-	if fsync := f.set.flusher() != nil; fsync != f.reportsDurable {
+	if fsync := f.set.syncer() != nil; fsync != f.reportsDurable {
 		f.reportsDurable = fsync
 		f.session.reset()
 		f.markAllDue()

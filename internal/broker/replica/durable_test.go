@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 	"github.com/brolga-io/brolga/internal/storage/logdir"
 )
@@ -75,11 +76,15 @@ func TestRecordsThatTheFlusherSyncedFirstAreCommitted(t *testing.T) {
 		l.topic("t", 1)
 		l.mustProduce(1, "t", "a")
 		p := l.part(1, "t")
-		if err := errors.Join(p.Stage(someBatch("b"), StageOptions{NowMs: testNowMs}, new(Staged)), p.Write(), p.log.Sync()); err != nil {
+		if err := p.Stage(someBatch("b"), StageOptions{NowMs: testNowMs}, new(Staged)); err != nil {
 			t.Fatal(err)
 		}
 
-		p.SyncSoon()
+		CommitAll([]*Partition{p}, func(_ int, err error) {
+			if err := errors.Join(err, p.log.Sync()); err != nil {
+				t.Error(err)
+			}
+		})
 		time.Sleep(time.Second)
 		if hw := p.HighWatermark(); hw != 2 {
 			t.Errorf("the high watermark is %d, although the records below offset 2 are durable", hw)
@@ -87,12 +92,102 @@ func TestRecordsThatTheFlusherSyncedFirstAreCommitted(t *testing.T) {
 	}, 1)
 }
 
+// awaitCode calls await, and returns the code with which it completes, or RequestTimedOut after ten seconds.
+func awaitCode(await func(Completer)) wire.ErrorCode {
+	done := make(chan int16, 1)
+	await(completeFunc(func(code int16) { done <- code }))
+	select {
+	case code := <-done:
+		return wire.ErrorCode(code)
+	case <-time.After(10 * time.Second):
+		return wire.RequestTimedOut
+	}
+}
+
+func TestWaitingForAnOffsetIsEnoughToCommitIt(t *testing.T) {
+	t.Parallel()
+	for _, fsync := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			l := newLab(t, fsync, 1)
+			l.topic("t", 1)
+			p := l.part(1, "t")
+			epoch, _ := p.Leads()
+			if _, err := p.log.Append(epoch, someBatch("a"), commitlog.AppendCheck{}); err != nil {
+				t.Fatal(err)
+			}
+
+			if code := awaitCode(func(to Completer) { p.Await(1, epoch, to, 0, testNowMs, testNowMs+10_000) }); code != wire.None {
+				t.Errorf("with fsync=%v, the wait ended with %v", fsync, code)
+			}
+		})
+	}
+}
+
+// The coordinator repeats a marker whose response was lost in a restart. The partition has no follower or reader that would advance it.
+func TestRepeatedMarkerIsCommittedAfterARestart(t *testing.T) {
+	t.Parallel()
+	inFsyncLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 1)
+		marker := Marker{ProducerID: 7, ProducerEpoch: 1, Commit: true, Bumped: true}
+		if _, _, err := l.part(1, "t").AppendMarker(marker, testNowMs); err != nil {
+			t.Fatal(err)
+		}
+		l.kill(1)
+		l.restart(1, false)
+		l.electIfNone()
+
+		p := l.part(1, "t")
+		required, epoch, err := p.AppendMarker(marker, testNowMs)
+		if err != nil || required != 1 {
+			t.Fatalf("the repeated marker requires offset %d, want 1: %v", required, err)
+		}
+		if code := awaitCode(func(to Completer) { p.Await(required, epoch, to, 0, testNowMs, testNowMs+10_000) }); code != wire.None {
+			t.Errorf("the wait for the marker ended with %v", code)
+		}
+	}, 1)
+}
+
+func TestRecordsThatArriveDuringASyncGetTheNextOne(t *testing.T) {
+	t.Parallel()
+	inFsyncLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 1)
+		p, syncs := l.part(1, "t"), make(manualSyncer, 10)
+		l.brokers[1].set.SetSyncer(syncs)
+		l.stageOnly(1, "t", "a")
+		if err := p.log.Sync(); err != nil {
+			t.Fatal(err)
+		}
+		l.stageOnly(1, "t", "b")
+		l.stageOnly(1, "t", "c")
+		if len(syncs) != 1 {
+			t.Fatalf("%d syncs were requested at once, want 1", len(syncs))
+		}
+
+		(<-syncs).Synced(nil)
+		if hw := p.HighWatermark(); hw != 1 {
+			t.Errorf("the high watermark is %d after the first sync, want 1", hw)
+		}
+		(<-syncs).Synced(p.log.Sync())
+		if hw := p.HighWatermark(); hw != 3 {
+			t.Errorf("the high watermark is %d after the second sync, want 3", hw)
+		}
+		if len(syncs) != 0 {
+			t.Error("a sync of a durable log was requested")
+		}
+	}, 1)
+}
+
+// manualSyncer leaves the requests for syncs to the test.
+type manualSyncer chan logdir.Waiter
+
+func (s manualSyncer) SyncSoon(_ *commitlog.Log, to logdir.Waiter) { s <- to }
+
 // TestFollowerWithoutFsync verifies that a follower that does not report its synced offset does not count toward
 // acknowledgments.
 func TestFollowerWithoutFsync(t *testing.T) {
 	inFsyncLab(t, func(t *testing.T, l *lab) {
 		b := l.brokers[2]
-		b.set.SetFlusher(nil)
+		b.set.SetSyncer(nil)
 		l.topic("t", 1, 2)
 		l.stageOnly(1, "t", "a")
 		time.Sleep(5 * time.Second)
@@ -120,7 +215,7 @@ func TestFsyncIsTurnedOnAndOff(t *testing.T) {
 		hw := l.part(1, "t").HighWatermark()
 		for _, fetcherCommand := range [][]int32{{1, 2, 3}, {3, 2, 1}} {
 			for _, id := range fetcherCommand {
-				l.brokers[id].set.SetFlusher(l.brokers[id].logs)
+				l.brokers[id].set.SetSyncer(l.brokers[id].logs)
 				if now := l.part(1, "t").HighWatermark(); now < hw {
 					t.Fatalf("high watermark decreased from %d to %d", hw, now)
 				}
@@ -134,7 +229,7 @@ func TestFsyncIsTurnedOnAndOff(t *testing.T) {
 				}
 			}
 			for _, id := range fetcherCommand {
-				l.brokers[id].set.SetFlusher(nil)
+				l.brokers[id].set.SetSyncer(nil)
 			}
 			l.mustProduce(1, "t", "c")
 			l.awaitIdle("t")
@@ -147,10 +242,10 @@ func TestFsyncIsTurnedOnAndOff(t *testing.T) {
 	})
 }
 
-// lateFlusher delays every sync by an hour.
-type lateFlusher struct{}
+// lateSyncer delays every sync by an hour.
+type lateSyncer struct{}
 
-func (lateFlusher) SyncSoon(_ *commitlog.Log, to logdir.Waiter) {
+func (lateSyncer) SyncSoon(_ *commitlog.Log, to logdir.Waiter) {
 	time.AfterFunc(time.Hour, func() { to.Synced(logdir.ErrOffline) })
 }
 
@@ -161,13 +256,13 @@ func TestReportsBeforeFsyncIsTurnedOnCount(t *testing.T) {
 		l.topic("t", 1, 2, 3)
 		time.Sleep(time.Second)
 		leader := l.brokers[1]
-		leader.set.SetFlusher(lateFlusher{})
+		leader.set.SetSyncer(lateSyncer{})
 		l.stageOnly(1, "t", "a")
 		time.Sleep(time.Second)
 		if hw := l.part(1, "t").HighWatermark(); hw != 0 {
 			t.Fatalf("high watermark is %d before the leader synced", hw)
 		}
-		leader.set.SetFlusher(leader.logs)
+		leader.set.SetSyncer(leader.logs)
 		time.Sleep(time.Second)
 		if hw := l.part(1, "t").HighWatermark(); hw != 1 {
 			t.Errorf("watermark %d, want 1", hw)
@@ -175,14 +270,14 @@ func TestReportsBeforeFsyncIsTurnedOnCount(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// stallingFlusher holds back the syncs of one log until release is closed.
-type stallingFlusher struct {
+// stallingSyncer holds back the syncs of one log until release is closed.
+type stallingSyncer struct {
 	*labLogs
 	stalled *commitlog.Log
 	release chan struct{}
 }
 
-func (f stallingFlusher) SyncSoon(log *commitlog.Log, to logdir.Waiter) {
+func (f stallingSyncer) SyncSoon(log *commitlog.Log, to logdir.Waiter) {
 	if log != f.stalled {
 		f.labLogs.SyncSoon(log, to)
 		return
@@ -199,10 +294,10 @@ func stallFollower(l *lab) (release func()) {
 	l.topic("other", 1, 2)
 	time.Sleep(5 * time.Second)
 
-	flusher := stallingFlusher{l.brokers[2].logs, l.part(2, "slow").log, make(chan struct{})}
-	l.brokers[2].set.SetFlusher(flusher)
+	syncer := stallingSyncer{l.brokers[2].logs, l.part(2, "slow").log, make(chan struct{})}
+	l.brokers[2].set.SetSyncer(syncer)
 	l.stageOnly(1, "slow", "a")
-	return func() { close(flusher.release) }
+	return func() { close(syncer.release) }
 }
 
 func TestSlowSyncOfAFollowerDelaysOnlyItsPartition(t *testing.T) {

@@ -21,7 +21,7 @@ type FetchPart struct {
 	// The following fields are used only for followers.
 	condition   int8  // see wire.ReplicaCorrupt
 	logStart    int64 // the follower's log start offset
-	durable     int64 // see Flusher
+	durable     int64 // see Syncer
 	fresh       bool  // offset has not been recorded yet
 	changeEntry *changeEntry
 

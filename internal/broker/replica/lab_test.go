@@ -149,7 +149,7 @@ func (l *labLogs) HighWatermark(tp commitlog.TopicPartition) (int64, bool) {
 	return hw, ok
 }
 
-// SyncSoon implements Flusher. Each sync takes diskTime.
+// SyncSoon implements Syncer. Each sync takes diskTime.
 func (l *labLogs) SyncSoon(log *commitlog.Log, to logdir.Waiter) {
 	l.syncs.Go(func() {
 		time.Sleep(diskTime)
@@ -204,12 +204,12 @@ func (b *labBroker) start(mem *vfstest.Mem, watermarks map[commitlog.TopicPartit
 	l := b.lab
 	unset := func(string) (string, bool) { return "", false }
 	session := int32(0)
-	var flusher Flusher
+	var syncer Syncer
 	if l.fsync {
-		flusher = b.logs
+		syncer = b.logs
 	}
 	set := NewSet(Options{
-		BrokerID: b.id, Logs: b.logs, Rebuilder: b.logs, Flusher: flusher,
+		BrokerID: b.id, Logs: b.logs, Rebuilder: b.logs, Syncer: syncer,
 		Settings: func(img *metadata.Image, topic string) config.TopicSettings {
 			return config.ResolveTopic(img.Config(2, topic), unset)
 		},

@@ -238,23 +238,25 @@ func (p *Partition) MarkVerified(producerID int64, producerEpoch int16) {
 	p.log.MarkVerified(producerID, producerEpoch)
 }
 
-// Commit calls Write and then SyncSoon.
+// Commit writes all staged batches, from any caller, with a single write, and has them replicated and synced. After an error, no staged
+// batch may be acknowledged.
 func (p *Partition) Commit() error {
-	if err := p.Write(); err != nil {
-		return err
-	}
-	p.SyncSoon()
-	return nil
+	defer p.advance()
+	return p.write()
 }
 
-// Write writes all staged batches, from any caller, with a single write and advances the high watermark. After an
-// error, no staged batch may be acknowledged. Otherwise the caller must call SyncSoon.
-func (p *Partition) Write() error {
-	p.log.AwaitDescriptors()
-	if err := p.log.Commit(); err != nil {
-		return p.report(err)
+// CommitAll is like Commit for each partition, and passes written its index and result. It writes them all before it requests a sync,
+// because the first request starts a round, which would miss the partitions that are written after it.
+func CommitAll(partitions []*Partition, written func(i int, err error)) {
+	for i, p := range partitions {
+		written(i, p.write())
 	}
+	for _, p := range partitions {
+		p.advance()
+	}
+}
 
-	p.advance()
-	return nil
+func (p *Partition) write() error {
+	p.log.AwaitDescriptors()
+	return p.report(p.log.Commit())
 }

@@ -40,8 +40,8 @@ func (p *Partition) AppendMarker(marker Marker, nowMs int64) (required int64, ep
 	switch {
 	case errors.Is(err, commitlog.ErrRepeatedMarker):
 		// A concurrent request may have staged the original without writing it yet.
-		if err := p.log.Commit(); err != nil {
-			return 0, 0, p.report(err)
+		if err := p.Commit(); err != nil {
+			return 0, 0, err
 		}
 		required = p.log.EndOffset()
 	case err != nil:
@@ -49,7 +49,6 @@ func (p *Partition) AppendMarker(marker Marker, nowMs int64) (required int64, ep
 	default:
 		required = info.LastOffset + 1
 		p.advance()
-		p.SyncSoon()
 	}
 
 	if len(leader.isr) < leader.minISR {

@@ -140,11 +140,10 @@ func (p *Partition) skipsMarker(leader *leadership, producerID int64) (bool, err
 
 // skippedMarkerEnd returns the offset that must be committed before a skipped marker is acknowledged.
 func (p *Partition) skippedMarkerEnd(leader *leadership) int64 {
-	committed := p.HighWatermark() // also initializes the high watermark, which Await does not
 	if leader.mirror.state == metadata.MirrorReversing {
 		return p.log.EndOffset() // it may repeat a marker that is not committed yet
 	}
-	return committed
+	return p.HighWatermark()
 }
 
 // sourceEnd returns the offset at which the source's leader epochs end for consumers.
@@ -268,7 +267,6 @@ func (p *Partition) AppendMirrored(epoch int32, b []byte) (end int64, err error)
 	}
 
 	p.advance()
-	p.SyncSoon()
 	p.countMirrored(b)
 	return end, nil
 }

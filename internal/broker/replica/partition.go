@@ -54,6 +54,7 @@ type Partition struct {
 	mu            invariant.Mutex
 	remotes       []remoteReplica // leader only: replication state of the followers
 	seenEnd       int64           // leader only: log end offset when remotes was last compared with it
+	syncing       bool            // the Syncer has been asked for a sync, and has yet to call Synced
 	pending       *isrChange      // ISR change proposed to the controller but not yet in the metadata
 	fetches       *waitEntry      // waiting consumer fetches
 	idleFetches   partList        // this partition in the consumer sessions that skip it until it changes

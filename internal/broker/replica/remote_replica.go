@@ -181,7 +181,7 @@ func (p *Partition) recordFollowerFetch(leader *leadership, report *fetchReport)
 
 	follower.recordFetch(report.endOffset, end, nowMs)
 	follower.durable, follower.condition = report.durable, report.condition
-	follower.updateAckedOffset(p.topic.set.flusher() != nil)
+	follower.updateAckedOffset(p.topic.set.syncer() != nil)
 	if follower.logStart != report.logStart {
 		p.notifyStartMovedLocked()
 	}

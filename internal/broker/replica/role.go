@@ -79,10 +79,9 @@ func (p *Partition) applyLeadership(meta *metadata.Partition, settings *topicCon
 	p.becomeLeader(next, sameEpoch, meta)
 
 	if next.unreplicated {
-		// If the high watermark is still unknown, initWatermark makes these calls on first use, so that an idle log is not loaded.
+		// If the high watermark is still unknown, initWatermark makes this call on first use, so that an idle log is not loaded.
 		if !sameEpoch && p.watermark.Load() != unknownOffset {
 			p.advance() // the high watermark was determined while there was no leader
-			p.SyncSoon()
 		}
 		return
 	}
@@ -92,7 +91,6 @@ func (p *Partition) applyLeadership(meta *metadata.Partition, settings *topicCon
 		p.topic.set.shortenFollowerWaits()
 	}
 	p.advance()
-	p.SyncSoon()
 
 	switch {
 	case meta.LeaderRecoveryState == metadata.Recovering:

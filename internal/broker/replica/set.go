@@ -64,8 +64,8 @@ type Options struct {
 	// Fenced reports whether a broker that is not alive knows that it is fenced, and so serves no clients. It may be nil.
 	Fenced      func() bool
 	Replication ReplicationConfig
-	// Flusher is set for log.durability=fsync and nil for log.durability=os. See SetFlusher.
-	Flusher Flusher
+	// Syncer is set for log.durability=fsync and nil for log.durability=os. See SetSyncer.
+	Syncer Syncer
 	// Stepper, if not nil, replaces the goroutines of a Set, for simulations.
 	Stepper Stepper
 	// ThrottledRates returns leader.replication.throttled.rate and follower.replication.throttled.rate, in bytes per
@@ -127,7 +127,7 @@ type Set struct {
 	leaderThrottle, followerThrottle throttle
 	followers                        followerHistory
 
-	durable atomic.Pointer[Flusher] // nil for log.durability=os
+	durable atomic.Pointer[Syncer] // nil for log.durability=os
 
 	stops    mirrorStops
 	rebuilds rebuildSlots
@@ -189,7 +189,7 @@ func NewSet(opts Options) *Set {
 	s.leaderThrottle = newThrottle(leaderRate, opts.Replication.ThrottleWindow)
 	s.followerThrottle = newThrottle(followerRate, opts.Replication.ThrottleWindow)
 
-	s.SetFlusher(opts.Flusher)
+	s.SetSyncer(opts.Syncer)
 	s.isr = &isrManager{set: s, wake: make(chan struct{}, 1)}
 	s.fetchers = fetchers{set: s, byKey: make(map[fetcherKey]*fetcher), byPartition: make(map[*Partition]*fetcher)}
 	return s

@@ -75,7 +75,6 @@ func (s *shardLog) Append(epoch int32, recs []shard.Record) (endOffset int64, er
 	}
 
 	s.p.advance()
-	s.p.SyncSoon()
 	return info.LastOffset + 1, nil
 }
 

@@ -91,6 +91,7 @@ func (p *Partition) Await(required int64, epoch int32, to Completer, ticket uint
 	case p.watermark.Load() < required:
 		p.produces.add(produceWait{required: required, untilMs: untilMs, to: to, ticket: ticket}, nowMs)
 		p.mu.Unlock()
+		p.advance() // an earlier process may have written the records, so that nothing else would commit them
 		return
 	default:
 		code = leader.commitErrorCode()

@@ -20,11 +20,8 @@ func (p *Partition) HighWatermark() int64 {
 func (p *Partition) initWatermark() int64 {
 	start, end := p.log.LocalStartOffset(), p.log.EndOffset()
 	if leader := p.lead.Load(); leader != nil && leader.unreplicated {
-		// applyLeadership has skipped these two calls, so as not to load an idle log. advance computes the value, which a backup's
-		// checkpoint may hold back. With log.durability=fsync, it covers only synced records, and there may be no append to request a sync
-		// of the rest.
+		// applyLeadership has skipped this call, so as not to load an idle log.
 		p.advance()
-		p.SyncSoon()
 		return max(p.watermark.Load(), start)
 	}
 
@@ -36,8 +33,11 @@ func (p *Partition) initWatermark() int64 {
 	return max(p.watermark.Load(), start)
 }
 
-// advance raises the high watermark as far as the in-sync replicas allow, and notifies the requests that are waiting
-// for it or for new records. It is called after every commit and every follower fetch.
+// advance is the only place where a leader acts on its records. It raises the high watermark as far as the in-sync replicas allow, notifies
+// the requests that wait for it or for new records, and requests a sync of the records that are not durable. That sync calls advance
+// again, so one call is enough to get the whole log committed.
+//
+// It is called after every write and every follower fetch, and by whoever begins to wait for an offset.
 func (p *Partition) advance() {
 	// The role is read under mu, so that the ISR, the pending change and the followers' offsets belong together.
 	p.mu.Lock()
@@ -47,11 +47,16 @@ func (p *Partition) advance() {
 		return
 	}
 
-	// Followers are notified even if the high watermark stays, because it cannot advance until they have fetched.
+	// Followers are notified even if the high watermark stays, because it cannot advance until they have fetched. That precedes the
+	// request for a sync, so that all disks sync in parallel.
 	if !leader.unreplicated {
 		p.notifyChangeQueuesLocked()
 	}
-	if !p.raiseLocked(leader) {
+	acked, syncer := p.ackedEndLocked()
+	if syncer != nil {
+		defer syncer.SyncSoon(p.log, p)
+	}
+	if !p.raiseLocked(leader, acked) {
 		p.mu.Unlock()
 		return
 	}
@@ -90,14 +95,14 @@ func (p *Partition) notifyChangeQueuesLocked() {
 	}
 }
 
-// raiseLocked raises the high watermark to the lowest acknowledged offset among the replicas that it must wait for. The
-// high watermark does not advance while the committed ISR is smaller than min.insync.replicas (KIP-966).
-func (p *Partition) raiseLocked(leader *leadership) (moved bool) {
+// raiseLocked raises the high watermark to the lowest acknowledged offset among the replicas that it must wait for. acked is the leader's
+// own. The high watermark does not advance while the committed ISR is smaller than min.insync.replicas (KIP-966).
+func (p *Partition) raiseLocked(leader *leadership, acked int64) (moved bool) {
 	if len(leader.isr) < leader.minISR {
 		return false
 	}
 
-	watermark := p.ackedEnd()
+	watermark := acked
 	for i := range p.remotes {
 		if r := &p.remotes[i]; r.ackedOffset < watermark && p.waitsForLocked(leader, r) {
 			watermark = r.ackedOffset

@@ -195,7 +195,7 @@ func (p *process) buildReplicas() {
 			LagTimeMax: p.w.run.lag(), SessionTimeout: session, FetchMaxBytes: p.w.run.fetchBytes()},
 	}
 	if p.w.run.Fsync {
-		o.Flusher = flusher{p}
+		o.Syncer = syncer{p}
 	}
 	if p.w.run.Handover {
 		o.Admit = func(string, int) bool { return !p.node.full }

@@ -272,12 +272,12 @@ func (p *process) sendAlterPartition() {
 	})
 }
 
-// flusher syncs logs after a simulated disk delay.
-type flusher struct{ p *process }
+// syncer syncs logs after a simulated disk delay.
+type syncer struct{ p *process }
 
-// SyncSoon implements replica.Flusher. On a follower, the sync completes immediately and its duration delays the next
+// SyncSoon implements replica.Syncer. On a follower, the sync completes immediately and its duration delays the next
 // fetch instead.
-func (f flusher) SyncSoon(l *commitlog.Log, to logdir.Waiter) {
+func (f syncer) SyncSoon(l *commitlog.Log, to logdir.Waiter) {
 	p := f.p
 	p.dirs.SyncSoon(l, to)
 	if _, leader := to.(*replica.Partition); !leader {
