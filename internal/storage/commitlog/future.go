@@ -50,7 +50,7 @@ const (
 )
 
 // NewFuture prepares a copy of l in dir, which must exist and contain only partition.metadata. pace is called after
-// each chunk is copied. It may block, and an error aborts Copy.
+// each chunk of a segment is copied, and with 0 after a producer snapshot. It may block, and an error aborts Copy.
 func NewFuture(l *Log, dir string, pace func(bytes int) error) *Future {
 	return &Future{l: l, dir: dir, pace: pace, copies: map[*segment]*segmentCopy{}, snapshots: map[int64]uint32{}}
 }

@@ -60,7 +60,7 @@ func (p *LossPlan) write(part *lossPart, flushed bool) (size int64, err error) {
 	path := l.path(part.base, logSuffix)
 	switch {
 	case !part.changed && flushed:
-		return part.oldSize, nil
+		return part.oldSize, l.syncFile(path) // an operator may have copied it here
 	case !part.changed:
 		return part.oldSize, l.resyncFile(path)
 	}

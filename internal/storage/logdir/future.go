@@ -177,6 +177,9 @@ func (d *Dirs) beginMove(part *partition, target *dataDir) error {
 
 	move := &future{tp: part.tp, dir: target, name: name, cancel: make(chan struct{})}
 	move.copy = commitlog.NewFuture(part.log, path, func(bytes int) error {
+		if bytes == 0 && d.pause(0, move.cancel) {
+			return nil // the limiter would make it wait for the bytes of other moves
+		}
 		if !d.throttle(d.futures.limiter, bytes, move.cancel) {
 			return errMoveEnded
 		}
