@@ -63,8 +63,17 @@ type stagedBatch struct {
 	errorAt       int   // position of its error code in the responses' bytes
 	waitMs        int32
 	ticket        uint64
-	pending       bool
+	awaits        batchWait
 }
+
+// batchWait is what the error code of a staged batch waits for.
+type batchWait uint8
+
+const (
+	awaitsNothing batchWait = iota
+	awaitsCommit
+	awaitsFollowers // acks=1 during a controlled shutdown
+)
 
 // dirtyPartition is a partition with staged batches.
 type dirtyPartition struct {
@@ -333,6 +342,7 @@ func (r *produceRun) Commit() error {
 
 	// The session or the leadership may have ended after a batch was staged, while a later one waited.
 	alive := len(r.staged) > 0 && r.api.Replicas.Alive()
+	handingOver := len(r.staged) > 0 && r.api.Replicas.HandingOver()
 	var failed error
 	for i := range r.staged {
 		staged := &r.staged[i]
@@ -350,6 +360,8 @@ func (r *produceRun) Commit() error {
 			r.rewriteAsError(staged, code)
 		case staged.acks == acksAll, staged.acks == acksOne && mayHaveLostLeadership:
 			r.completeOrWait(staged)
+		case staged.acks == acksOne && handingOver:
+			staged.ticket, staged.awaits = r.out.AddPendingCode(staged.responseIndex, staged.errorAt), awaitsFollowers
 		default:
 			r.errorCounts.none++
 		}
@@ -405,14 +417,18 @@ func (r *produceRun) completeOrWait(staged *stagedBatch) {
 		r.errorCounts.add(code)
 		return
 	}
-	staged.ticket, staged.pending = r.out.AddPendingCode(staged.responseIndex, staged.errorAt), true
+	staged.ticket, staged.awaits = r.out.AddPendingCode(staged.responseIndex, staged.errorAt), awaitsCommit
 }
 
 // OnQueued implements server.Run.
 func (r *produceRun) OnQueued() {
 	for i := range r.staged {
-		if s := &r.staged[i]; s.pending {
+		switch s := &r.staged[i]; s.awaits {
+		case awaitsNothing:
+		case awaitsCommit:
 			s.part.Await(s.required, s.epoch, r.conn, s.ticket, r.conn.NowMs(), r.conn.NowMs()+int64(s.waitMs))
+		case awaitsFollowers:
+			s.part.AwaitFollowers(s.required, s.epoch, r.conn, s.ticket)
 		}
 	}
 	r.recycle()

@@ -98,6 +98,7 @@ func (b *brokerPart) drain(begin time.Time) {
 	// The broker keeps serving during the leadership transfers, because it leads each partition until its transfer is complete.
 	approved := false
 	if b.serving.Load() && usesControlledShutdown(b.cfg) {
+		b.replicas.BeginHandover()
 		extra := time.Duration(b.Image().PartitionCount()) * leadershipTransferPerPartition
 		approved = b.registrar.ControlledShutdown(leadershipTransferTimeout + extra)
 		// A long leadership transfer postpones the other deadlines.

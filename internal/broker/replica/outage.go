@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"math"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/broker/shard"
@@ -38,7 +37,7 @@ func (p *Partition) servesWithoutSession(leader *leadership) bool {
 // not learn of that for a long time, and its producers would look for the new leader only after their request timeout.
 func (p *Partition) releaseUnservedWrites() {
 	if leader := p.lead.Load(); leader != nil && !p.serves(leader) {
-		p.finishProduces(math.MaxInt64, ErrNotLeader)
+		p.rejectProduces(ErrNotLeader)
 	}
 }
 

@@ -63,7 +63,8 @@ type Partition struct {
 
 	lossOfferedIn int32        // the leader epoch in which lossOffered was set
 	lossOffered   bool         // this replica has proposed to resign because of an accepted loss
-	produces      produceWaits // waiting produce requests
+	produces      produceWaits // produce requests that wait for the high watermark
+	handovers     produceWaits // those that wait in AwaitFollowers
 	// startMoved is closed when a replica's log start offset changes. It is nil if there are no waiters.
 	startMoved chan struct{}
 	onCommit   func() // called without mu when the high watermark has moved

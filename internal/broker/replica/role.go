@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"math"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/model/metadata"
@@ -179,7 +178,7 @@ func (p *Partition) endRole(code wire.ErrorCode, next *followerRole) {
 	p.mu.Unlock()
 
 	// Await checks the role under mu, so no request can start to wait after this call has emptied the list.
-	p.finishProduces(math.MaxInt64, code)
+	p.rejectProduces(code)
 	p.settleConfirmations()
 	notifyWatchers(watchers)
 }

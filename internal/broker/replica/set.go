@@ -127,7 +127,8 @@ type Set struct {
 	leaderThrottle, followerThrottle throttle
 	followers                        followerHistory
 
-	durable atomic.Pointer[Syncer] // nil for log.durability=os
+	durable     atomic.Pointer[Syncer] // nil for log.durability=os
+	handingOver atomic.Bool            // see BeginHandover
 
 	stops    mirrorStops
 	rebuilds rebuildSlots

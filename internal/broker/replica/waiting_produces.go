@@ -1,6 +1,10 @@
 package replica
 
-import "github.com/brolga-io/brolga/internal/model/wire"
+import (
+	"math"
+
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
 
 // Completer is notified of the outcome of a waiting produce request. It is typically a server connection. Complete is
 // called without Partition.mu held, but under Set.applyMu if the role has changed.
@@ -62,13 +66,19 @@ func (q *produceWaits) removeUpTo(watermark int64, dst *[waitBatch]produceWait) 
 	return n
 }
 
-// finishProduces completes the produce requests that are waiting for offsets up to upTo.
-func (p *Partition) finishProduces(upTo int64, code wire.ErrorCode) {
+// rejectProduces completes all waiting produce requests with an error.
+func (p *Partition) rejectProduces(code wire.ErrorCode) {
+	p.finishWaits(&p.produces, math.MaxInt64, code)
+	p.finishWaits(&p.handovers, math.MaxInt64, code)
+}
+
+// finishWaits completes the requests in one of the partition's queues that are waiting for offsets up to upTo.
+func (p *Partition) finishWaits(queue *produceWaits, upTo int64, code wire.ErrorCode) {
 	var done [waitBatch]produceWait
 	// The requests are completed without the lock, a batch at a time. A full batch means that there may be more.
 	for n := waitBatch; n == waitBatch; {
 		p.mu.Lock()
-		n = p.produces.removeUpTo(upTo, &done)
+		n = queue.removeUpTo(upTo, &done)
 		p.mu.Unlock()
 		for i := range done[:n] {
 			done[i].to.Complete(done[i].ticket, int16(code))

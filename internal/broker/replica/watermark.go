@@ -52,6 +52,11 @@ func (p *Partition) advance() {
 	if !leader.unreplicated {
 		p.notifyChangeQueuesLocked()
 	}
+
+	// The deferred calls run without mu, whether or not the high watermark moves.
+	if len(p.handovers.list) > 0 {
+		defer p.finishWaits(&p.handovers, p.copiedEndLocked(leader), wire.None)
+	}
 	acked, syncer := p.ackedEndLocked()
 	if syncer != nil {
 		defer syncer.SyncSoon(p.log, p)
@@ -75,7 +80,7 @@ func (p *Partition) advance() {
 	// The callbacks run without mu, because they may call back into the partition. Those of concurrent calls can therefore run
 	// in any order.
 	if waiting {
-		p.finishProduces(watermark, code)
+		p.finishWaits(&p.produces, watermark, code)
 	}
 	if listener != nil {
 		listener()
