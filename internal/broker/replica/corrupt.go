@@ -98,8 +98,8 @@ const verifyIntervalMs = 1000
 // verifyOnDemand verifies the start of a read, at most once per verifyIntervalMs. If that fails, it releases the records and returns
 // false. The caller must then repeat the read, which returns the batches before the corrupt one or an error.
 //
-// Records are normally sent from the file to the socket without verification. A client that receives a corrupt batch
-// fetches the same offset again, so it is sufficient to check non-sequential reads.
+// The log does not verify what it has recently written or verified. A follower that receives a corrupt batch from there would hold up
+// acks=all until that trust expires. It fetches the same offset again, as a consumer does, so only non-sequential reads are checked.
 func (p *Partition) verifyOnDemand(records *commitlog.Slice, follower bool) (intact bool) {
 	due := &p.consumerVerifyMs
 	if follower {

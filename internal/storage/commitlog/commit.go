@@ -81,6 +81,7 @@ func (l *Log) commitLocked() error {
 	l.flush.sinceSnapshot += l.staged.bytes
 	l.unwritten.Add(l.staged.bytes)
 
+	active.trusted.add(trustedRange{from: size, to: size + l.staged.bytes, next: l.next, atMs: l.env.Now()})
 	size += l.staged.bytes
 	l.staged.reset()
 	l.publish(l.next, active, size)

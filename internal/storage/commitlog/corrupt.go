@@ -98,8 +98,7 @@ func (l *Log) Corruption() error {
 }
 
 // VerifySlice verifies the CRC and order of the batches in the first MiB of s, and always of the first batch. Read
-// skips these checks, because the bytes are sent directly from the file to the socket. VerifySlice returns ErrCorrupt
-// or ErrStorage.
+// skips these checks for the batches that it trusts. VerifySlice returns ErrCorrupt or ErrStorage.
 func (l *Log) VerifySlice(s *Slice) error {
 	if s.size == 0 {
 		return nil

@@ -114,29 +114,6 @@ func (l *Log) MissingPrefix() (from, to int64) {
 	return from, to
 }
 
-// verifyLoaded verifies the batches in the positions [pos, to) that an earlier process wrote. The first has the given offset.
-// If one is corrupt, it returns ErrCorrupt with the position and offset of that batch. Clients cannot do this for the broker:
-// the CRC does not cover offsets and leader epochs, and librdkafka does not check it by default.
-func (v *segmentView) verifyLoaded(r io.ReaderAt, pos, to, offset int64) (intactTo, next int64, err error) {
-	verified := v.seg.verifiedSize.Load()
-	to = min(to, v.seg.loadedSize)
-	intactTo, next = pos, offset
-
-	for to > verified && intactTo < to && err == nil {
-		from := intactTo
-		intactTo, next, err = v.intactPrefix(r, from, next, to-from)
-		if err == nil && intactTo == from {
-			err = v.l.corruptErr(v.seg, from, next, "batch offset is out of order")
-		}
-	}
-
-	// verifiedSize describes a prefix of the segment, so it grows only if this range connects to it.
-	if pos <= verified && intactTo > verified {
-		v.seg.verifiedSize.Store(intactTo)
-	}
-	return intactTo, next, err
-}
-
 // checkSeek verifies the order of the batches that precede position to, when a read found none that starts at its offset. A
 // corrupt base offset would otherwise make the read skip that batch.
 func (v *segmentView) checkSeek(r io.ReaderAt, offset, to int64) error {

@@ -43,11 +43,10 @@ type segmentDamage struct {
 	damage   atomic.Pointer[CorruptError] // set, along with corrupt, by markDamaged
 	reported atomic.Bool                  // report has returned true
 
-	// What is left to verify. Loading sets these fields, and reads work them off.
-	unconfirmed atomic.Pointer[sealedSegment] // set until the file has been compared with this entry of the manifest
-	// loadedSize is the number of bytes that an earlier process wrote, of which reads have verified the first verifiedSize.
-	loadedSize   int64
-	verifiedSize atomic.Int64
+	// What is left to verify.
+	unconfirmed atomic.Pointer[sealedSegment] // set by loading, until the file has been compared with this entry of the manifest
+	loadedSize  int64                         // the number of bytes that an earlier process wrote
+	trusted     trustedRanges
 }
 
 const reasonMissing = "the file is missing"
@@ -56,12 +55,6 @@ const reasonMissing = "the file is missing"
 func (s *segmentDamage) missing() bool {
 	e := s.damage.Load()
 	return e != nil && e.Reason == reasonMissing
-}
-
-// needsVerification reports whether a read from position pos may return batches that an earlier process wrote and that no
-// read has verified.
-func (s *segmentDamage) needsVerification(pos int64) bool {
-	return pos < s.loadedSize && s.verifiedSize.Load() < s.loadedSize
 }
 
 // inherit takes over what applies to the first size bytes of the old segment's file.

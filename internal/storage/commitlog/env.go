@@ -31,8 +31,8 @@ type Env struct {
 	// has made of the batches from offset on.
 	Truncating func(dir string, offset int64) error
 
-	// VerifyFiles makes logs keep a manifest of their files, and verify the files that an earlier process wrote before using
-	// them. The owner must call Flush after Dirty, and checkpoint every start offset other than 0.
+	// VerifyFiles makes logs keep a manifest of their files, verify the files that an earlier process wrote before using them, and
+	// verify the batches that Read returns. The owner must call Flush after Dirty, and checkpoint every start offset other than 0.
 	VerifyFiles bool
 
 	// SaveStartOffset, if set, is called with the log locked after its start offset has decreased, and must checkpoint it.

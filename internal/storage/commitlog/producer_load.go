@@ -138,6 +138,11 @@ func (r *replay) replayBatch(seg *segment, f io.ReaderAt, header *batch.Header, 
 		return r.l.storageErr("read segment in", err)
 	}
 
+	// A single bit tells a commit from an abort.
+	if !batch.CheckCRC(b) {
+		return r.l.corruptErr(seg, pos, header.BaseOffset, "CRC mismatch")
+	}
+
 	marker, timestampMs, ok, err := batch.ParseMarker(b)
 	if err != nil {
 		return r.l.corruptErr(seg, pos, header.BaseOffset, err.Error())

@@ -11,8 +11,8 @@ import (
 
 // Read returns up to maxBytes of whole batches, starting with the batch that contains offset. No batch extends beyond
 // the exclusive bound maxOffset, which is typically the high watermark or last stable offset. If minOneBatch is set,
-// the first batch is returned even if it exceeds maxBytes (KIP-74). The slice never spans segments. CRCs are verified
-// only in segments marked by MarkCorrupt and, with Env.VerifyFiles, in the batches that an earlier process wrote.
+// the first batch is returned even if it exceeds maxBytes (KIP-74). The slice never spans segments. With Env.VerifyFiles,
+// the batches are verified unless that was done, or they were written, within trustMs. In a segment marked by MarkCorrupt, they always are.
 //
 // The first batch may start before offset; readers skip those records. The slice is empty at the log end or at
 // maxOffset. Read returns ErrOffsetOutOfRange, ErrNotLocal, ErrCorrupt, ErrStorage or ErrClosed.
@@ -173,7 +173,7 @@ func (v *segmentView) readSegment(query *readQuery) (_ Slice, found bool, err er
 	// Fast path: a tailing reader resumes where its last read ended and receives the rest of the segment.
 	marked := v.seg.corrupt.Load() != nil
 	if pos, found := v.l.readHints.find(v.seg, query.offset); found && !marked {
-		if !v.seg.needsVerification(pos) && v.includesAll(pos, query) {
+		if v.includesAll(pos, query) && v.trusts(pos, v.size) {
 			v.l.readHints.put(v.seg, Unknown, v.end, v.size)
 			keep = true
 			return Slice{
@@ -188,13 +188,14 @@ func (v *segmentView) readSegment(query *readQuery) (_ Slice, found bool, err er
 		}
 	}
 
-	// If no batch starts at the offset, one that an earlier process wrote may have a corrupt base offset; see checkSeek.
+	// If no batch starts at the offset, one may have a corrupt base offset; see checkSeek.
 	first, pos, ok, err := v.l.locate(v.seg, handle.file, query.offset, v.size)
 	switch {
-	case err != nil || v.seg.loadedSize == 0: // there is no seek to check, or this process wrote the whole segment
+	case err != nil || !v.l.env.VerifyFiles: // there is no seek to check
 	case !ok:
 		err = v.checkSeek(handle.file, query.offset, v.size)
-	case first.BaseOffset != query.offset && v.seg.needsVerification(pos):
+	case first.BaseOffset > query.offset, // the skipped batch would be before pos, so trust in this one proves nothing
+		first.BaseOffset < query.offset && !v.trusts(pos, pos+1):
 		err = v.checkSeek(handle.file, query.offset, pos+int64(first.Size()))
 	}
 	if err != nil || !ok {
@@ -211,9 +212,9 @@ func (v *segmentView) readSegment(query *readQuery) (_ Slice, found bool, err er
 		if to > pos {
 			err = nil // return the intact prefix; the next read reports the error
 		}
-	} else if err == nil && !query.sizeOnly && v.seg.needsVerification(pos) {
+	} else if err == nil && !query.sizeOnly && !v.trusts(pos, to) {
 		var intactTo, intactNext int64
-		intactTo, intactNext, err = v.verifyLoaded(handle.file, pos, to, first.BaseOffset)
+		intactTo, intactNext, err = v.verifyUntrusted(handle.file, pos, to, first.BaseOffset)
 		if err != nil && intactTo > pos {
 			to, next = intactTo, intactNext // the next read reports the error
 			err = nil
