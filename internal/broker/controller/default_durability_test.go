@@ -22,10 +22,10 @@ func TestExistingClusterSwitchesAfterItsLastNode(t *testing.T) {
 		f.startController(9, nil)
 		f.forget(durabilityKey)
 
-		f.startSharing(1)
-		f.startSharing(3)
+		f.startSharing(1, file...)
+		f.startSharing(3, file...)
 		f.expectStored("broker 2 runs 0.1.0", durabilityKey, "")
-		f.startSharing(2)
+		f.startSharing(2, file...)
 		f.expectStored("controller 9 runs 0.1.0", durabilityKey, "")
 		f.startController(9, f.advertised(file...))
 		f.expectStored("all are upgraded", durabilityKey, want)

@@ -63,7 +63,12 @@ func (d *decision) adoptFiles(files metadata.Files) {
 func (d *decision) valueFromFiles(key string, values metadata.FileValues) string {
 	stored := d.image.Config(metadata.BrokerResource, "")[key]
 	def, _ := config.Broker(key)
+	// A cluster that has never stored the key switches to fsync only once its last node is upgraded.
+	awaitsUpgrade := stored == "" && values.Unknown != nil
+
 	switch {
+	case key == durabilityKey && d.image.HasOwnFormats() && values.Silent != nil && !awaitsUpgrade:
+		return def.Default // a broker that relies on the default must not lose it to another node's file
 	case values.Unknown != nil:
 		// An unknown file may name a safer value, or opt out of the default. Unless it is stored, log.durability is os, whereas
 		// min.insync.replicas is whatever each broker's file says.

@@ -124,9 +124,8 @@ func TestKRaftControllerKeepsItsOwnTopicDefaults(t *testing.T) {
 func TestStoredValueFollowsTheSafestFile(t *testing.T) {
 	t.Parallel()
 	forEachStoredKey(t, func(f *fixture, key, weak, safe string) {
-		f.startSharing(1)
 		f.startSharing(2, key+"="+weak)
-		f.expectStored("only one file names it", key, weak)
+		f.expectStored("the only broker names it", key, weak)
 		f.startSharing(3, key+"="+safe)
 		f.expectStored("the files differ", key, safe)
 
@@ -149,6 +148,41 @@ func TestStoredValueFollowsTheSafestFile(t *testing.T) {
 		def, _ := config.Broker(key)
 		f.expectStored("no file names it", key, def.Default)
 	})
+}
+
+func TestBrokerThatDoesNotNameDurabilityAsksForFsync(t *testing.T) {
+	t.Parallel()
+	const optOut = durabilityKey + "=os"
+	f := newFixture(t)
+	f.startController(9, f.advertised())
+	f.startSharing(1)
+	f.startSharing(2, optOut, minISRKey+"=2")
+	f.expectStored("broker 1 is silent", durabilityKey, "fsync")
+	f.expectStored("silence has no say in the other key", minISRKey, "2")
+
+	f.heartbeat(1, f.image().Broker(1).Epoch, func(req *wire.BrokerHeartbeatRequest) { req.WantFence = true })
+	f.startSharing(2, optOut)
+	f.expectStored("broker 1 is stopped", durabilityKey, "fsync")
+
+	f.alter(clusterDefaults, durabilityKey, "os")
+	f.startSharing(1)
+	f.expectStored("a command has set it", durabilityKey, "os")
+	f.alter(clusterDefaults, durabilityKey, "")
+	f.expectStored("after the deletion", durabilityKey, "fsync")
+
+	f.startSharing(1, optOut)
+	f.expectStored("only controllers are silent", durabilityKey, "os")
+	f.startWithFeatures(3, nil)
+	f.startSharing(4)
+	f.expectStored("a silent broker has joined, and a file is unknown", durabilityKey, "fsync")
+	f.check()
+}
+
+func TestSilentBrokerKeepsOSWhileKafkaCanReturn(t *testing.T) {
+	t.Parallel()
+	f := newFixtureFromKafka(t)
+	f.startSharing(1)
+	f.expectStored("broker 1 is silent", durabilityKey, "")
 }
 
 func TestCommandWinsUntilItsValueIsDeleted(t *testing.T) {
@@ -246,7 +280,7 @@ func TestUnknownFilePreventsOnlyALowerValue(t *testing.T) {
 		f.expectStored("a file is stricter", key, safe)
 		f.startSharing(1, key+"="+weak)
 		f.expectStored("broker 2 may be stricter", key, safe)
-		f.startSharing(2)
+		f.startSharing(2, key+"="+weak)
 		f.expectStored("broker 2 is upgraded", key, weak)
 	})
 }

@@ -33,6 +33,10 @@ func storedKeyFacts(image *metadata.Image, self int32) (facts []health.BrokerFac
 
 		fact := health.BrokerFact{Name: health.OverriddenSetting, Broker: self}
 		fact.Detail = fmt.Sprintf("The cluster uses %s=%s, and the files name %s.", key, stored, files)
+		if key == durabilityKey && image.FollowsFiles(key) && files.Silent != nil {
+			slices.Sort(files.Silent)
+			fact.Detail += fmt.Sprintf(" A broker whose file does not name the key asks for fsync: %s.", strings.Join(files.Silent, ", "))
+		}
 		if !image.FollowsFiles(key) {
 			fact.Detail += fmt.Sprintf(" Its %s was set with a command, or its origin is unknown.", key)
 			if !image.HasOwnFormats() {

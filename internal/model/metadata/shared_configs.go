@@ -90,6 +90,8 @@ type FileValues struct {
 	Safest string
 	// Owners lists, for each canonical value, the nodes whose files name it. Invalid values are skipped.
 	Owners map[string][]string
+	// Silent lists the brokers whose files are known not to name the key.
+	Silent []string
 	// Unknown lists the nodes that do not advertise the key. For config.StoredKeys, they last ran an earlier release or Apache Kafka.
 	Unknown []string
 }
@@ -103,6 +105,8 @@ func (f Files) Values(key string) FileValues {
 		at := slices.IndexFunc(features, func(feature FeatureRange) bool { return strings.HasPrefix(feature.Name, prefix) })
 		if at < 0 {
 			values.Unknown = append(values.Unknown, owner.String())
+		} else if features[at].Name == prefix && owner.Role == config.RoleBroker {
+			values.Silent = append(values.Silent, owner.String())
 		} else if value, err := def.Parse(strings.TrimPrefix(features[at].Name, prefix)); err == nil {
 			values.Owners[value] = append(values.Owners[value], owner.String())
 			values.Safest = slices.MaxFunc([]string{value, values.Safest}, config.CompareSafety)
