@@ -32,6 +32,8 @@ type Call struct {
 	asBroker bool
 	// controllerErr, if not nil, is the reason why the request cannot be passed to the active controller.
 	controllerErr error
+	// postponed is set if the handler of a forwarded request has done nothing, and the broker should send it again.
+	postponed bool
 
 	// staged is set for an OffsetCommit in a run. pending is its outcome, if the handler has returned without knowing it.
 	staged  bool

@@ -25,6 +25,16 @@ func (a *API) createTopics(c *Call, req *wire.CreateTopicsRequest) *wire.CreateT
 	return resp
 }
 
+// createTopicsOrPostpone authorizes and serves a request, unless it is forwarded and would wait for a new cluster's brokers. The broker
+// then sends it again. It has few connections to the controller, and waiting requests would keep them from all others.
+func (a *API) createTopicsOrPostpone(c *Call, req *wire.CreateTopicsRequest) *wire.CreateTopicsResponse {
+	if c.forwarded != nil && a.Controller.AwaitsBrokers(req) {
+		c.postponed = true
+		return nil
+	}
+	return authorized(authorizeCreateTopics, (*API).createTopics)(a, c, req)
+}
+
 // notCreated returns the error entry for a topic that was not created.
 func notCreated(name string, code wire.ErrorCode, message *string) (row wire.CreateTopicsResponseCreatableTopicResult) {
 	row.SetDefaults()

@@ -44,7 +44,7 @@ func table() []row {
 		{wire.APIKeyListGroups, versions{0, 5}, servedLocally, typed(authorized(authorizeListGroups, (*API).listGroups))},
 		{wire.APIKeySaslHandshake, versions{0, 1}, servedLocally, saslHandshake},
 		{wire.APIKeyApiVersions, versions{0, 5}, servedLocally, apiVersions},
-		{wire.APIKeyCreateTopics, versions{2, 7}, servedByController, typed(authorized(authorizeCreateTopics, (*API).createTopics))},
+		{wire.APIKeyCreateTopics, versions{2, 7}, servedByController, typed((*API).createTopicsOrPostpone)},
 		{wire.APIKeyDeleteTopics, versions{1, 6}, servedByController, typed(authorized(authorizeDeleteTopics, (*API).deleteTopics))},
 		{wire.APIKeyDeleteRecords, versions{0, 2}, servedLocally, typed(authorized(authorizeDeleteRecords, (*API).deleteRecords))},
 		{wire.APIKeyInitProducerId, versions{0, 5}, servedLocally, typed(authorized(authorizeInitProducerID, (*API).initProducerID))},

@@ -63,6 +63,10 @@ func (a *API) openEnvelope(c *Call, req *wire.EnvelopeRequest) ([]byte, wire.Err
 	inner.row, inner.waited = row, 0
 	row.measured(a.Metrics)
 	err = row.serve(a, inner, &inner.reader, &out)
+	if inner.postponed {
+		return nil, wire.NotController // the only error that a broker retries
+	}
+
 	took := time.Since(begin)
 	a.recordMetrics(inner, took)
 	row.metrics.Send.Observe(0) // sending counts toward the envelope

@@ -3,6 +3,7 @@ package api
 import (
 	"math/rand/v2"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/broker/controller"
@@ -25,12 +26,12 @@ type controllerNode struct {
 	probed     chan int32
 }
 
-func newControllerNode(t *testing.T) *controllerNode {
+func newControllerNode(t *testing.T, settings ...string) *controllerNode {
 	n := &controllerNode{
 		dataBroker: &dataBroker{t: t, image: metadata.Empty()},
 		active:     make(chan struct{}, 8), probed: make(chan int32, 8),
 	}
-	static, err := config.Load(config.Standalone(), nil)
+	static, err := config.Load(config.Standalone(), settings)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,4 +195,33 @@ func TestStandbyControllerRejectsRequests(t *testing.T) {
 			t.Errorf("%s: %s", name, code.Name())
 		}
 	}
+}
+
+// A forwarded creation that waited in the controller would hold one of its broker's few connections.
+func TestCreationThatAwaitsBrokersIsReturnedToItsBroker(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		n := newControllerNode(t, "listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093", "controller.listener.names=CONTROLLER",
+			"controller.quorum.voters=1@localhost:9093")
+		c := n.client()
+		forward := func(name string, factor int16) wire.ErrorCode {
+			req := createRequest()
+			req.Topics[0].Name, req.Topics[0].ReplicationFactor = name, factor
+			header := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: 7}
+			var resp wire.EnvelopeResponse
+			c.roundTrip(&wire.EnvelopeRequest{
+				RequestData: req.Append(header.Append(nil), 7), RequestPrincipal: appendPrincipal(nil, auth.User("alice"), 1),
+			}, 0, &resp)
+			return resp.ErrorCode
+		}
+
+		n.lead()
+		n.join(c, 1)
+		expectEqual(t, forward("automatic", -1), wire.NotController, "the automatic factor with one broker")
+		expectEqual(t, forward("explicit", 1), wire.None, "an explicit factor with one broker")
+
+		n.join(c, 2)
+		n.join(c, 3)
+		expectEqual(t, forward("automatic", -1), wire.None, "the automatic factor with three brokers")
+	})
 }

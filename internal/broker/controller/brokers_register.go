@@ -74,6 +74,7 @@ func (d *decision) register(caller Caller, req *wire.BrokerRegistrationRequest) 
 		d.Log.Warn(warning)
 	}
 	d.adoptFiles(files)
+	d.expectMoreBrokers(caller, req.BrokerId, files)
 	return record.BrokerEpoch, false, nil
 }
 

@@ -25,5 +25,6 @@
 // Controller's request methods block until the response may be sent. They may be called from any goroutine except the
 // shard's loop. All other code runs on that loop, one decision at a time. Soft state, such as broker sessions, is also
 // owned by the loop and is discarded when leadership is lost. Sessions expire in session time, which does not advance
-// while the process is paused (see sessions.go).
+// while the process is paused (see sessions.go). A creation that waits for a new cluster's brokers does so outside the loop (see
+// first_brokers.go).
 package controller

@@ -40,6 +40,8 @@ type machine struct {
 	retryingElections bool
 	// downloads holds the reports about the partitions that are being restored.
 	downloads map[metadata.PartitionID]downloads
+	// firstBrokers delays the first topics of a new cluster.
+	firstBrokers firstBrokers
 	// batchRecords is the maximum number of records in one batch of work.
 	batchRecords int
 	// indexFrom is the partition count at which brokerIndex is enabled.
@@ -62,6 +64,8 @@ func (m *machine) reset() {
 	m.tokens = newTokenIndex(m.Static.String("delegation.token.secret.key"))
 	m.sessions = make(map[int32]*session)
 	m.clock, m.watching = sessionClock{}, false
+	m.firstBrokers.newUntilMs = 0
+	m.firstBrokers.awaitUntilMs.Store(0)
 	m.downloads = make(map[metadata.PartitionID]downloads)
 	m.uncleanElections, m.retryingElections = make(map[metadata.PartitionID]*uncleanElection), false
 }

@@ -144,6 +144,9 @@ func (d *decision) createMirrorTopic(mirror *metadata.Mirror, req *MirrorSourceT
 
 	replicas := int(mirror.ReplicationFactor)
 	if replicas == 0 {
+		if d.expectsBrokers() {
+			return reject(wire.BrokerNotAvailable, "The cluster's brokers are still registering. The next discovery creates topic %s.", req.Name)
+		}
 		replicas = max(req.ReplicationFactor, d.defaultReplicationFactor())
 		replicas = min(replicas, max(len(d.image.PlaceableBrokers()), 1))
 	}

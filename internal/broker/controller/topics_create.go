@@ -6,8 +6,12 @@ import (
 )
 
 // CreateTopics creates topics with their configs and partitions, in one batch (KIP-4, KIP-464, KIP-525). Errors are
-// reported per topic in the response.
+// reported per topic in the response. In a new cluster, it may first wait a few seconds; see AwaitsBrokers.
 func (c *Controller) CreateTopics(caller Caller, req *wire.CreateTopicsRequest) (*wire.CreateTopicsResponse, error) {
+	for c.AwaitsBrokers(req) {
+		c.machine.Runtime.SleepUnless(nil, firstBrokersPoll)
+	}
+
 	return decide(c, func(d *decision) (*wire.CreateTopicsResponse, error) {
 		d.caller = caller
 

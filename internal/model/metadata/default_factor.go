@@ -7,8 +7,8 @@ import (
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
-// maxDefaultFactor is the replication factor of a new topic in a cluster that is large enough, unless a node configures another.
-const maxDefaultFactor = 3
+// MaxDefaultFactor is the replication factor of a new topic in a cluster that is large enough, unless a node configures another.
+const MaxDefaultFactor = 3
 
 // DefaultReplicationFactor returns the highest default.replication.factor that one of the files names. If none does, it returns the number
 // of PlaceableBrokers, but at least 1 and at most 3.
@@ -16,7 +16,7 @@ func (i *Image) DefaultReplicationFactor(files Files) int {
 	if named, err := strconv.Atoi(files.Values(config.DefaultFactorKey).Safest); err == nil {
 		return named
 	}
-	return max(1, min(len(i.PlaceableBrokers()), maxDefaultFactor))
+	return max(1, min(len(i.PlaceableBrokers()), MaxDefaultFactor))
 }
 
 // PlaceableBrokers returns the registered brokers that may receive new replicas, in a new slice. It includes those that are stopping or
