@@ -21,6 +21,7 @@ func TestFactsAboutQuotasAndAddressesRequireDescribeConfigs(t *testing.T) {
 		b.api.ReplicaStatus = func() adminapi.ReplicaStatus {
 			return adminapi.ReplicaStatus{Facts: []health.BrokerFact{
 				{Name: health.ClientThrottled}, {Name: health.AddressUnresolvable}, {Name: health.FollowerSlow}, {Name: health.FsyncPending},
+				{Name: health.StrayPartitions},
 			}}
 		}
 		sees := func(name health.Name) bool {
@@ -34,6 +35,7 @@ func TestFactsAboutQuotasAndAddressesRequireDescribeConfigs(t *testing.T) {
 		expectEqual(t, sees(health.ClientThrottled), false, "quotas with DESCRIBE")
 		expectEqual(t, sees(health.AddressUnresolvable), false, "addresses with DESCRIBE")
 		expectEqual(t, sees(health.FsyncPending), false, "log.durability with DESCRIBE")
+		expectEqual(t, sees(health.StrayPartitions), false, "stray partitions with DESCRIBE")
 
 		b.apply(allow(2, cluster, auth.ClusterName, auth.DescribeConfigs))
 		expectEqual(t, sees(health.ClientThrottled), true, "quotas with DESCRIBE_CONFIGS")

@@ -81,7 +81,7 @@ func errNoStorage() error {
 }
 
 // replicaStatus implements adminapi.ReplicaStatusOperation. It hides the mirrored topics, queues, tables, certificates, quotas,
-// notifications and advertised addresses that the caller may not describe.
+// notifications, stray partitions and advertised addresses that the caller may not describe.
 func (a *API) replicaStatus(c *Call, _ struct{}) (status adminapi.ReplicaStatus, _ error) {
 	if a.ReplicaStatus != nil {
 		status = a.ReplicaStatus()
@@ -98,7 +98,7 @@ func (a *API) replicaStatus(c *Call, _ struct{}) (status adminapi.ReplicaStatus,
 	if !a.isAllowed(c, auth.DescribeConfigs, auth.Cluster, auth.ClusterName) {
 		status.Certificates = nil
 		status.Facts = slices.DeleteFunc(status.Facts, func(fact health.BrokerFact) bool {
-			return fact.Name == health.ClientThrottled || fact.Name == health.AddressUnresolvable ||
+			return fact.Name == health.ClientThrottled || fact.Name == health.AddressUnresolvable || fact.Name == health.StrayPartitions ||
 				fact.Name == health.OverriddenSetting || fact.Name == health.IgnoredSetting || fact.Name == health.FsyncPending
 		})
 	}

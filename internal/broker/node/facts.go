@@ -48,6 +48,7 @@ func (b *brokerPart) addFacts(status *adminapi.ReplicaStatus) {
 
 	image := b.Image()
 	status.Facts = append(status.Facts, storedKeyFacts(image, self)...)
+	status.Facts = append(status.Facts, strayFacts(b.dirs.Strays(), self)...)
 	for _, key := range b.ignoredConfigs(image) {
 		add(health.IgnoredSetting, self, "Broker %d ignores the dynamic config %q.", self, key)
 	}

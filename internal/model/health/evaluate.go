@@ -57,7 +57,8 @@ func Evaluate(observed Observations) Report {
 	replicas, _ := useSample(e, "replicas", observed.Replicas,
 		ReplicaCorrupt, CoordinatorFailed, RebuildBlocked, LostRecords, SchemasLost, CompactionStuck)
 	facts, _ := useSample(e, "broker reports", observed.Facts,
-		OffsetsTopicMissing, BrokerCrashing, FollowerSlow, ClientThrottled, AddressUnresolvable, OverriddenSetting, IgnoredSetting)
+		OffsetsTopicMissing, BrokerCrashing, FollowerSlow, ClientThrottled, AddressUnresolvable, OverriddenSetting, IgnoredSetting,
+		StrayPartitions)
 	mirrors, _ := useSample(e, "mirrors", observed.Mirrors,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale)
 	memory, _ := useSample(e, "memory limits", observed.Memory, MemoryLimit)

@@ -218,6 +218,7 @@ var faults = []struct {
 	{facts(BrokerFact{Name: AddressUnresolvable, Detail: "Why."}), "Healthy: 3 brokers, 6 partitions, every replica in sync.", "Why."},
 	{facts(BrokerFact{Name: OverriddenSetting, Detail: "Why."}), "Healthy: 3 brokers, 6 partitions, every replica in sync.", "Why."},
 	{facts(BrokerFact{Name: IgnoredSetting, Detail: "Why."}), "Healthy: 3 brokers, 6 partitions, every replica in sync.", "Why."},
+	{facts(BrokerFact{Name: StrayPartitions, Detail: "Why."}), "Healthy: 3 brokers, 6 partitions, every replica in sync.", "Why."},
 	{facts(BrokerFact{Name: "from_a_later_release"}), "Healthy: 3 brokers, 6 partitions, every replica in sync.", ""},
 	{func(o *Observations) { reassign(o, 1, 2, 3) }, "Healthy: 3 brokers, 6 partitions, 1 being reassigned.", "t-0 to broker 4"},
 	{queue(QueueWindowFull, "b", "a"), "2 share groups filled the in-flight window with waiting records.", "Group a receives no"},

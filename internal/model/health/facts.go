@@ -22,6 +22,8 @@ type BrokerFact struct {
 	Quota map[string]string `json:"quota,omitempty"`
 	// Key is set for OverriddenSetting if deleting the cluster-wide value of that config raises a protection.
 	Key string `json:"key,omitempty"`
+	// Paths is set for StrayPartitions. It has the absolute paths of the directories.
+	Paths []string `json:"paths,omitempty"`
 }
 
 // Names of facts that are not findings.
@@ -68,6 +70,9 @@ var factFindings = map[Name]struct{ summary, remedy string }{
 	IgnoredSetting: {"a dynamic config is stored but not applied on %s",
 		"If you need the setting, put it in the broker's configuration file and restart the broker. " +
 			"Then remove it from the broker or from the cluster-wide defaults with kafka-configs --delete-config."},
+	StrayPartitions: {"records of unused partitions remain on %s",
+		"This is normal if a topic was deleted while the broker was down. After a quorum recovery, they may be the only copy. " +
+			"If you do not need them, remove the directories; the broker can keep running."},
 }
 
 // checkFacts adds one finding for each kind of fact. Its count is the number of brokers.
@@ -83,6 +88,10 @@ func (e *evaluation) checkFacts(facts []BrokerFact) {
 			finding.Brokers = append(finding.Brokers, fact.Broker)
 			if fact.Quota != nil {
 				finding.Quotas = append(finding.Quotas, fact.Quota)
+			}
+			if fact.Paths != nil && len(causes) <= maxListed { // nothing is removed that the cause does not name
+				finding.Steps = append(finding.Steps, fmt.Sprintf("# On the host of broker %d:", fact.Broker),
+					"rm -r "+wording.ShellOperands(fact.Paths...))
 			}
 			if fact.Key != "" && !slices.Contains(keys, fact.Key) {
 				keys = append(keys, fact.Key)

@@ -104,3 +104,22 @@ func TestAdviceForABacklogInOnePartition(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheStraysThatAreNamedAreRemoved(t *testing.T) {
+	t.Parallel()
+	var strays []BrokerFact
+	for i, topic := range []string{"a", "b", "c", "d"} {
+		strays = append(strays, BrokerFact{Name: StrayPartitions, Broker: int32(i), Detail: topic + ".", Paths: []string{"/my data/" + topic}})
+	}
+	o := healthy()
+	facts(strays...)(&o)
+
+	report := Evaluate(o)
+	want := []string{
+		"# On the host of broker 0:", "rm -r '/my data/a'", "# On the host of broker 1:", "rm -r '/my data/b'",
+		"# On the host of broker 2:", "rm -r '/my data/c'",
+	}
+	if diff := cmp.Diff(want, report.Find(StrayPartitions).Steps); diff != "" {
+		t.Errorf("steps (-want +got):\n%s", diff)
+	}
+}

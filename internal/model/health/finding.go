@@ -89,6 +89,7 @@ const (
 	AddressUnresolvable Name = "address_unresolvable"
 	OverriddenSetting   Name = "overridden_setting"
 	IgnoredSetting      Name = "ignored_setting"
+	StrayPartitions     Name = "stray_partitions"
 	ReplicasMoving      Name = "replicas_moving"
 )
 
@@ -109,8 +110,8 @@ func Names() []Name {
 		TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing,
 		WritesRejected, ConnectorFailed, ConnectUnreachable, NotificationsFailing,
 		StatusUnknown,
-		BrokerCrashing, FollowerSlow, ClientThrottled, AddressUnresolvable, OverriddenSetting, IgnoredSetting, ClientsFailing, ReplicasMoving,
-		GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned,
+		BrokerCrashing, FollowerSlow, ClientThrottled, AddressUnresolvable, OverriddenSetting, IgnoredSetting, StrayPartitions,
+		ClientsFailing, ReplicasMoving, GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned,
 	}
 }
 

@@ -52,6 +52,7 @@ type dataDir struct {
 	mu      sync.Mutex
 	removed []removedDir                          // deleted partitions, in the order of their removal
 	stale   map[commitlog.TopicPartition]struct{} // former partitions that the checkpoints may still list; see stale.go
+	strays  []Stray                               // may include directories that an operator has removed
 	count   int                                   // number of live partitions, used for placement
 
 	rebuildMu sync.Mutex // held while replacedName is in use; acquired before checkpointMu
@@ -145,6 +146,7 @@ func (dd *dataDir) listPartitions(fsys vfs.FS, cfg *Config) (live []commitlog.To
 		case futureDir:
 			dd.copies = append(dd.copies, foundCopy{tp: tp, name: entry.Name()})
 		case strayDir:
+			dd.noteStray(fsys, entry.Name())
 			cfg.Logger.Info("Ignoring stray partition directory", "dir", filepath.Join(dd.path, entry.Name()))
 		}
 	}

@@ -113,6 +113,7 @@ func (d *Dirs) markDuplicatesStray(tp commitlog.TopicPartition, keep []duplicate
 			return err
 		}
 
+		dup.dir.noteStray(d.fs, name)
 		d.cfg.Logger.Warn("Marked duplicate partition directory as stray", "topic", tp.Topic, "partition", tp.Partition,
 			"dir", filepath.Join(dup.dir.path, name))
 	}

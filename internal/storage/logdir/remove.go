@@ -212,9 +212,11 @@ func (d *Dirs) renameRetired(dir *dataDir, partitions []*partition, suffix strin
 		}
 	}
 
-	if suffix == deleteSuffix {
-		for _, r := range renamed {
+	for _, r := range renamed {
+		if suffix == deleteSuffix {
 			dir.removeLater(r.name, r.atMs)
+		} else {
+			dir.noteStray(d.fs, r.name)
 		}
 	}
 	return tooLong

@@ -3,16 +3,19 @@ package inprocess
 import (
 	"context"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // TestStrayReplicasAreRemovedOnRestart reassigns one partition and deletes one topic while a broker is down. On restart, the
-// broker must delete the first log, rename the second, and keep the rest.
+// broker must delete the first log, rename and report the second, and keep the rest.
 func TestStrayReplicasAreRemovedOnRestart(t *testing.T) {
 	Run(t, 1, 4, nil, func(c *Cluster) {
 		admin := c.Admin()
@@ -51,11 +54,23 @@ func TestStrayReplicasAreRemovedOnRestart(t *testing.T) {
 		left := m.directories("moves", "goes", "stays")
 		switch {
 		case len(left) != 2:
-			t.Errorf("the broker has %v, want 2 directories", left)
+			t.Fatalf("the broker has %v, want 2 directories", left)
 		case !strings.HasPrefix(left[0], "goes-0.") || !strings.HasSuffix(left[0], "-stray"):
 			t.Errorf("the first directory is %s, want goes-0.*-stray", left[0])
 		case left[1] != "stays-0":
 			t.Errorf("the second directory is %s, want stays-0", left[1])
+		}
+
+		report := m.Node().Health()
+		finding := report.Find(health.StrayPartitions)
+		if finding == nil {
+			t.Fatal("the stray directory is not reported")
+		}
+		if !strings.Contains(finding.Cause, ` bytes of topic "goes"`) {
+			t.Errorf("the cause is %q, want the size and the topic", finding.Cause)
+		}
+		if want := "rm -r " + path.Join("/", dataDir, left[0]); !slices.Contains(finding.Steps, want) {
+			t.Errorf("the steps are %q, want %q", finding.Steps, want)
 		}
 	})
 }
