@@ -46,6 +46,8 @@ type ConsumerGroupConfig struct {
 	SessionTimeoutMs, HeartbeatIntervalMs int32 // apply to all members
 	// AssignmentIntervalMs is the minimum time between two target assignment computations.
 	AssignmentIntervalMs int64
+	// SetsOffsetReset is set if a share group has its own share.auto.offset.reset.
+	SetsOffsetReset bool
 }
 
 const (

@@ -73,7 +73,11 @@ func New(opts Options) *Coordinator {
 		Runtime:         opts.Runtime,
 		Count:           opts.Partitions,
 		CommitTimeoutMs: opts.Config.OffsetCommitTimeoutMs,
-		New:             func(number int32) *machine { return newMachine(number, &c.opts) },
+		New: func(number int32) *machine {
+			m := newMachine(number, &c.opts)
+			m.initializeStates = c.initializeStates
+			return m
+		},
 		LoadFailed: func(number, epoch int32, err error) {
 			opts.Log.Error("Failed to load groups; they remain unavailable", "topic", offsetsTopic, "partition", number, "epoch", epoch, "err", err)
 		},

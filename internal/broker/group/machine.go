@@ -33,6 +33,8 @@ type machine struct {
 	log             *slog.Logger
 	deleted         deletedTopics // has its own lock, because TopicDeleted adds to it from outside the loop
 	restoredEnd     func(partition int32) int64
+	// initializeStates is that of the Coordinator. It blocks.
+	initializeStates func(*wire.InitializeShareGroupStateRequest) initResult
 
 	// state is the replicated state. All following fields are soft state.
 	state state

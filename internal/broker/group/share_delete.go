@@ -83,9 +83,16 @@ func (m *machine) finishDeletion(
 	})
 	next, done := group.share.clone(), false
 	for _, topic := range resp.Results {
-		if _, deleting := next.deleting[topic.TopicId]; deleting && failed[topic.TopicId] == wire.None {
-			delete(next.deleting, topic.TopicId)
-			done = true
+		name, deleting := next.deleting[topic.TopicId]
+		if !deleting || failed[topic.TopicId] != wire.None {
+			continue
+		}
+
+		delete(next.deleting, topic.TopicId)
+		done = true
+		if group.subscribesTo(name) {
+			// A member has joined meanwhile. Without an intent, which initialize completes, the topic would look like an awaited one.
+			next.initializing[topic.TopicId] = sharedTopic{name, []int32{0}}
 		}
 	}
 	if !done {

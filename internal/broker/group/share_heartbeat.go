@@ -117,13 +117,14 @@ func (g *shareGroup) heartbeat(op *shard.Operation, req *shareHeartbeat, before 
 	if before == nil || mem.meta != old {
 		op.Append(shareMemberRecord(change.id, mem.id, mem.meta))
 	}
-	if before == nil || !sameSubscription(old, mem.meta) {
+	subscribes := before == nil || !sameSubscription(old, mem.meta)
+	if subscribes {
 		change.newEpoch()
 	}
 
-	// Without memory for new share partitions, only a joining member is rejected. The others keep consuming the partitions that they
-	// have.
-	if fits := change.initialize(false); !fits && before == nil {
+	// Without memory for new share partitions, only a new subscription is rejected. The other members keep consuming the partitions
+	// that they have.
+	if fits := change.initialize(false); !fits && subscribes {
 		op.Records = nil
 		return rejectShare(wire.CoordinatorNotAvailable, "The coordinator has no memory left for this user's share partitions.")
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -20,8 +21,8 @@ type ShareStates interface {
 const (
 	// uninitializedStartOffset defers the choice to share.auto.offset.reset.
 	uninitializedStartOffset = -1
-	// addedPartitionStartOffset is used for a partition that was added to a topic that the group already consumes, so that no records
-	// are skipped.
+	// addedPartitionStartOffset is used for a partition that was added to a topic that the group already consumes, and for those
+	// of a topic that it has awaited, so that no records are skipped.
 	addedPartitionStartOffset = 0
 )
 
@@ -32,7 +33,7 @@ func (c *groupChange) initializing() bool { return c.m.initializing[c.id] }
 // recorded first, so that a new coordinator can resume. isRetry is set if this is an immediate retry after
 // FENCED_STATE_EPOCH. It returns false if there is no memory for the share partitions.
 func (c *groupChange) initialize(isRetry bool) (fits bool) {
-	if c.share == nil || c.initializing() {
+	if c.share == nil {
 		return true
 	}
 
@@ -53,10 +54,16 @@ func (c *groupChange) initialize(isRetry bool) (fits bool) {
 					missing.partitions = append(missing.partitions, p)
 				}
 			}
-			if len(missing.partitions) > 0 {
-				wanted[topic.ID] = missing
-				next.initializing[topic.ID] = missing
-				changed = changed || !slices.Equal(c.share.initializing[topic.ID].partitions, missing.partitions)
+			if len(missing.partitions) == 0 {
+				continue
+			}
+
+			wanted[topic.ID] = missing
+			next.initializing[topic.ID] = missing
+			changed = changed || !slices.Equal(c.share.initializing[topic.ID].partitions, missing.partitions)
+			if c.awaited(topic) {
+				// All its partitions count as added ones. Storing that keeps it for a retry or a new coordinator, in Kafka's format.
+				next.initialized[topic.ID] = sharedTopic{name: name}
 			}
 		}
 	}
@@ -72,13 +79,16 @@ func (c *groupChange) initialize(isRetry bool) (fits bool) {
 		}
 		c.op.Append(record)
 	}
+	if c.initializing() {
+		return true // the intent is recorded even so, because awaited relies on it
+	}
 
 	req := &wire.InitializeShareGroupStateRequest{GroupId: c.id}
 	for _, id := range slices.SortedFunc(maps.Keys(wanted), compareIDs) {
 		topic := wanted[id]
 		row := wire.InitializeShareGroupStateRequestInitializeStateData{TopicId: id}
 		start := int64(uninitializedStartOffset)
-		if len(c.share.initialized[id].partitions) > 0 {
+		if _, known := next.initialized[id]; known {
 			start = addedPartitionStartOffset
 		}
 		for _, p := range topic.partitions {
@@ -98,7 +108,7 @@ func (c *groupChange) initialize(isRetry bool) (fits bool) {
 			return // retried on the next heartbeat
 		}
 		m.Runtime.Go(func() {
-			result := initializeStates(m.shareStates, req)
+			result := m.initializeStates(req)
 			result.retried = isRetry
 			m.Submit(nil, func(op *shard.Operation) {
 				delete(initializing, req.GroupId)
@@ -107,6 +117,19 @@ func (c *groupChange) initialize(isRetry bool) (fits bool) {
 		})
 	})
 	return true
+}
+
+// awaited reports whether a topic was created while the group subscribed to it, and is to be read from its beginning. A subscription to
+// an existing topic is always stored together with the intent to initialize it, so only such a topic has one without the other.
+func (c *groupChange) awaited(topic Topic) bool {
+	if !c.subscribesTo(topic.Name) || c.share.has(topic.ID) {
+		return false
+	}
+
+	// A restore or a mirror brings old records, and the group's position in them.
+	mirrored, _ := c.topics.Mirror(topic.Name)
+	isCopy := mirrored.State != metadata.NotMirrored || c.topics.RetentionSuspended(topic.Name)
+	return !isCopy && !c.settings().SetsOffsetReset
 }
 
 // initResult is the result of an InitializeShareGroupState request.
@@ -121,8 +144,9 @@ type initResult struct {
 
 // initializeStates sends the request to the share coordinators. For partitions that were fenced, it also reads their state epochs.
 // It blocks.
-func initializeStates(states ShareStates, req *wire.InitializeShareGroupStateRequest) initResult {
-	result := initResult{InitializeShareGroupStateResponse: states.Initialize(req)}
+func (c *Coordinator) initializeStates(req *wire.InitializeShareGroupStateRequest) initResult {
+	c.skipDeleted(req)
+	result := initResult{InitializeShareGroupStateResponse: c.opts.ShareStates.Initialize(req)}
 
 	query := &wire.ReadShareGroupStateSummaryRequest{GroupId: req.GroupId}
 	for _, t := range result.Results {
@@ -138,13 +162,33 @@ func initializeStates(states ShareStates, req *wire.InitializeShareGroupStateReq
 	}
 
 	if len(query.Topics) > 0 {
-		for _, t := range states.ReadSummary(query).Results {
+		for _, t := range c.opts.ShareStates.ReadSummary(query).Results {
 			for _, p := range t.Partitions {
 				result.laterEpoch = max(result.laterEpoch, p.StateEpoch)
 			}
 		}
 	}
 	return result
+}
+
+// skipDeleted raises the request's start offsets to those of the logs, because a leader counts the deleted records after a start offset
+// as dropped. If a log is unavailable, its offset stays as it is.
+func (c *Coordinator) skipDeleted(req *wire.InitializeShareGroupStateRequest) {
+	var chosen []topicPartition
+	starts := map[topicPartition]*int64{}
+	for _, t := range req.Topics {
+		for i, p := range t.Partitions {
+			if at := (topicPartition{t.TopicId, p.Partition}); p.StartOffset != uninitializedStartOffset {
+				chosen = append(chosen, at)
+				starts[at] = &t.Partitions[i].StartOffset
+			}
+		}
+	}
+
+	logStarts := c.listOffsets(chosen, earliestTimestamp)
+	for at, start := range starts {
+		*start = max(*start, logStarts[at].offset)
+	}
 }
 
 // finishInitialization records the topics whose initialization succeeded. A topic is only recorded once all its requested

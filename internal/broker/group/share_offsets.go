@@ -2,6 +2,7 @@ package group
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -38,7 +39,6 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 
 	// Partitions beyond a topic's end get their entries now. The others are collected, once each, for the share coordinators.
 	topics, query := c.opts.Topics(), &wire.ReadShareGroupStateSummaryRequest{GroupId: req.GroupId}
-	names := map[wire.UUID]string{}
 	rows := map[wire.UUID]int{} // index in out.Topics
 	seen := map[topicPartition]bool{}
 	for _, t := range requested {
@@ -57,7 +57,7 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 		}
 
 		if len(read.Partitions) > 0 {
-			names[topic.ID], rows[topic.ID] = topic.Name, len(out.Topics)
+			rows[topic.ID] = len(out.Topics)
 			query.Topics = append(query.Topics, read)
 		}
 		out.Topics = append(out.Topics, row)
@@ -67,8 +67,11 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 	}
 
 	found := c.opts.ShareStates.ReadSummary(query)
-	ends := c.listOffsets(found, names, latestTimestamp, nil)
-	logStarts := c.listOffsets(found, names, earliestTimestamp, ends)
+	lagging := withLag(found)
+	ends := c.listOffsets(lagging, latestTimestamp)
+	// An unreachable leader is awaited only once.
+	lagging = slices.DeleteFunc(lagging, func(at topicPartition) bool { return ends[at].code != wire.None })
+	logStarts := c.listOffsets(lagging, earliestTimestamp)
 	for _, t := range found.Results {
 		row := &out.Topics[rows[t.TopicId]]
 		for _, p := range t.Partitions {
@@ -115,27 +118,33 @@ const (
 	earliestTimestamp = -2
 )
 
-// listOffsets fetches an offset of each partition whose lag can be computed. It leaves out those that have failed in an earlier call,
-// so that an unreachable leader is awaited only once.
-func (c *Coordinator) listOffsets(
-	found *wire.ReadShareGroupStateSummaryResponse, names map[wire.UUID]string, timestamp int64, earlier map[topicPartition]listedOffset,
-) map[topicPartition]listedOffset {
-	req, ids := &wire.ListOffsetsRequest{ReplicaId: -1}, map[string]wire.UUID{} // -1 is the replica ID of a consumer
+// withLag returns the partitions whose lag can be computed.
+func withLag(found *wire.ReadShareGroupStateSummaryResponse) (all []topicPartition) {
 	for _, t := range found.Results {
-		row := wire.ListOffsetsRequestListOffsetsTopic{Name: names[t.TopicId]}
 		for _, p := range t.Partitions {
 			// A count of -1 means that the number of completed records is unknown.
-			hasLag := p.ErrorCode == wire.None && p.StartOffset != noStartOffset && p.DeliveryCompleteCount != -1
-			if hasLag && earlier[topicPartition{t.TopicId, p.Partition}].code == wire.None {
-				row.Partitions = append(row.Partitions, wire.ListOffsetsRequestListOffsetsPartition{
-					PartitionIndex: p.Partition, CurrentLeaderEpoch: -1, Timestamp: timestamp,
-				})
+			if p.ErrorCode == wire.None && p.StartOffset != noStartOffset && p.DeliveryCompleteCount != -1 {
+				all = append(all, topicPartition{t.TopicId, p.Partition})
 			}
 		}
-		if len(row.Partitions) > 0 {
-			req.Topics = append(req.Topics, row)
-			ids[row.Name] = t.TopicId
+	}
+	return all
+}
+
+// listOffsets fetches an offset of each partition. Those of a topic must be adjacent.
+func (c *Coordinator) listOffsets(partitions []topicPartition, timestamp int64) map[topicPartition]listedOffset {
+	req, ids := &wire.ListOffsetsRequest{ReplicaId: -1}, map[string]wire.UUID{} // -1 is the replica ID of a consumer
+	topics := c.opts.Topics()
+	for i, at := range partitions {
+		if i == 0 || partitions[i-1].topic != at.topic {
+			topic, _ := topics.TopicByID(at.topic) // a deleted topic gets an error
+			req.Topics = append(req.Topics, wire.ListOffsetsRequestListOffsetsTopic{Name: topic.Name})
+			ids[topic.Name] = at.topic
 		}
+		row := &req.Topics[len(req.Topics)-1]
+		row.Partitions = append(row.Partitions, wire.ListOffsetsRequestListOffsetsPartition{
+			PartitionIndex: at.number, CurrentLeaderEpoch: -1, Timestamp: timestamp,
+		})
 	}
 
 	if len(req.Topics) == 0 {
@@ -255,7 +264,7 @@ func (c *Coordinator) reinitializeStates(query *wire.InitializeShareGroupStateRe
 		return &initResult{InitializeShareGroupStateResponse: new(wire.InitializeShareGroupStateResponse)}, code
 	}
 
-	initialized := initializeStates(c.opts.ShareStates, query)
+	initialized := c.initializeStates(query)
 	_, code = shard.Execute(c.partitions, query.GroupId, func(m *machine, op *shard.Operation) struct{} {
 		m.finishInitialization(op, query, &initialized)
 		return struct{}{}

@@ -149,11 +149,13 @@ func TestShareLagExcludesDeletedRecords(t *testing.T) {
 	t.Parallel()
 	// The last log has grown, and lost those records too, after its end was listed.
 	for logStart, want := range map[int64]string{5: "t1@7+93 ", 40: "t1@7+60 ", 100: "t1@7+0 ", 120: "t1@7+0 "} {
+		var start int64
 		deleted := func(o *Options) {
-			o.ListOffsets = func(q *wire.ListOffsetsRequest) *wire.ListOffsetsResponse { return listLogEnds(q, logStart, 100) }
+			o.ListOffsets = func(q *wire.ListOffsetsRequest) *wire.ListOffsetsResponse { return listLogEnds(q, start, 100) }
 		}
 		withEnv(t, deleted, func(w *testEnv) {
 			w.alterShare("g", "t", 1, 7)
+			start = logStart
 			if got := w.shareOffsets("g"); got != want {
 				t.Errorf("with the log start offset %d: got %q, want %q", logStart, got, want)
 			}

@@ -123,7 +123,7 @@ func resolveGroupConfig(effective *config.Effective, kind string, configs map[st
 
 	return group.ConsumerGroupConfig{
 		SessionTimeoutMs: value(kind + ".session.timeout.ms"), HeartbeatIntervalMs: value(kind + ".heartbeat.interval.ms"),
-		AssignmentIntervalMs: int64(value(kind + ".assignment.interval.ms")),
+		AssignmentIntervalMs: int64(value(kind + ".assignment.interval.ms")), SetsOffsetReset: configs[config.ShareOffsetResetKey] != "",
 	}
 }
 

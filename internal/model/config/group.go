@@ -5,6 +5,12 @@ import "strings"
 // DeliveryOrderKey is the group config that makes a share group keep each key in order.
 const DeliveryOrderKey = "share.delivery.order"
 
+// Group configs that decide which records a share group receives.
+const (
+	ShareIsolationKey   = "share.isolation.level"
+	ShareOffsetResetKey = "share.auto.offset.reset"
+)
+
 // KeepsKeyOrder reports whether a group's configs set DeliveryOrderKey to key.
 func KeepsKeyOrder(configs map[string]string) bool {
 	return strings.TrimSpace(configs[DeliveryOrderKey]) == "key"

@@ -14,7 +14,8 @@ import (
 )
 
 // work resumes a share group with default settings. It must receive only the new jobs and the one that was released last. In a round of
-// brolga, it leaves a dead letter in an automatic topic, and a record that waits for its retry.
+// brolga, it leaves a dead letter in an automatic topic, and a record that waits for its retry. It also subscribes to a topic before
+// that exists, which is stored in another way.
 func (n *node) work(round int) {
 	ctx, cancel := context.WithTimeout(n.Context(), timeout)
 	defer cancel()
@@ -35,7 +36,8 @@ func (n *node) work(round int) {
 		acks[job("release", round-1)] = kgo.AckAccept
 	}
 
-	worker := n.client(kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs"), kgo.ShareMaxRecordsStrict())
+	awaited := fmt.Sprint("awaited-", round)
+	worker := n.client(kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs", awaited), kgo.ShareMaxRecordsStrict())
 	defer worker.Close()
 	process := func(acks map[string]kgo.AckStatus, actions ...string) {
 		for _, action := range actions {
@@ -56,9 +58,16 @@ func (n *node) work(round int) {
 		}
 	}
 	process(acks, "accept", "reject")
+	isBrolga := round%2 == 1
+	if isBrolga {
+		_, err := admin.CreateTopic(ctx, 1, 1, nil, awaited)
+		n.check(err)
+		n.check(client.ProduceSync(ctx, &kgo.Record{Topic: awaited, Value: []byte("first")}).FirstErr())
+		process(map[string]kgo.AckStatus{"first": kgo.AckAccept})
+	}
 	process(map[string]kgo.AckStatus{job("release", round): kgo.AckRelease}, "release")
 
-	if isBrolga := round%2 == 1; isBrolga {
+	if isBrolga {
 		waittest.Until(n.T, "the rejected job has a dead letter", func() bool {
 			ends, err := admin.ListEndOffsets(ctx, "dlq.workers")
 			end, _ := ends.Lookup("dlq.workers", 0)

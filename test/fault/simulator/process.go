@@ -174,6 +174,7 @@ func (p *process) newGroups() *group.Coordinator {
 		ShareGroup: func(string) group.ConsumerGroupConfig {
 			return group.ConsumerGroupConfig{
 				SessionTimeoutMs: int32(consumerSession.Milliseconds()), HeartbeatIntervalMs: 300, AssignmentIntervalMs: 200,
+				SetsOffsetReset: true, // the leaders' default here is earliest
 			}
 		},
 		StreamsGroup: streamsConfig, ShareStates: p.persister, ListOffsets: p.listOffsets,
