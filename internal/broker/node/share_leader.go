@@ -73,13 +73,13 @@ func (b *brokerPart) sharedRecordsConfig(id string) share.GroupConfig {
 	}
 	number := func(name string) int64 { return validatedInt(name, text(name)) }
 
-	reset := text("share.auto.offset.reset")
+	reset := text(config.ShareOffsetResetKey)
 	settings := share.GroupConfig{
 		LockMs:        number("share.record.lock.duration.ms"),
 		Deliveries:    int16(number("share.delivery.count.limit")),
 		Locks:         number("share.partition.max.record.locks"),
 		Renew:         text("share.renew.acknowledge.enable") == "true",
-		CommittedOnly: text("share.isolation.level") == "read_committed",
+		CommittedOnly: text(config.ShareIsolationKey) == "read_committed",
 		Begin:         func(nowMs int64) int64 { return config.ResetTimestamp(reset, nowMs) },
 		BackoffMs:     number("share.retry.backoff.ms"),
 		MaxBackoffMs:  number("share.retry.backoff.max.ms"),

@@ -42,6 +42,7 @@ func (p *Partition) DeleteRecords(before int64) (logStart int64, err error) {
 		return unknownOffset, ErrOffsetOutOfRange
 	}
 
+	p.deletedTo.Store(max(before, p.deletedTo.Load())) // first, so that nobody takes the new start offset for the work of retention
 	if err := p.advanceRemoteStart(before); err != nil {
 		return unknownOffset, err
 	}
@@ -54,6 +55,9 @@ func (p *Partition) DeleteRecords(before int64) (logStart int64, err error) {
 	p.notifyFollowers()
 	return p.log.StartOffset(), nil
 }
+
+// DeletedTo returns the offset below which DeleteRecords has been asked to delete this replica's records since it was opened.
+func (p *Partition) DeletedTo() int64 { return p.deletedTo.Load() }
 
 // advanceRemoteStart commits a new log start offset to the pointer, if there is one, so that no later leader restores the
 // deleted records from the remote log.

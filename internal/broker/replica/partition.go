@@ -43,6 +43,7 @@ type Partition struct {
 	fetcher               atomic.Pointer[fetcher]         // nil unless the replica is following a leader
 	remote                atomic.Pointer[manifestPointer] // nil unless the partition is tiered or being restored
 	recovery              atomic.Pointer[recovery]        // nil unless the log needs state from the remote log
+	deletedTo             atomic.Int64                    // see DeletedTo
 	// lastConfirmation is the number of calls of Confirm.
 	lastConfirmation atomic.Int64
 	// The times at which the next on-demand verifications are due, in monotonicMs.

@@ -65,9 +65,7 @@ func (p *partition) claim(fetch *fetchState, maxBytes int, why purpose) (_ claim
 	if fetch.config.DelayMs != p.delay.ms || fetch.config.Ordered != (p.records.keys != nil) {
 		p.reconfigureLocked()
 	}
-	p.records.startAt(start)
-	p.storeStartLocked()
-	p.noteFailuresLocked()
+	p.passDeletedLocked(start)
 	p.noticeLocked()
 
 	// An ordered group can be below the log's start while a member holds a deleted record.

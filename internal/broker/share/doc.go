@@ -24,6 +24,7 @@
 //	lock timeout      partition.go     the record becomes available again
 //	release           backoff.go       the record waits for the group's retry backoff, if any
 //	reject or limit   dead_letters.go  the record is complete once its letter (dead_letter_batch.go) is stored
+//	retention         deleted.go       incomplete records that are no longer in the log count as dropped
 //	no member         resume.go        the coordinator reminds a new leader of the letters that are left
 //
 // # Invariants

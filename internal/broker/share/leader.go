@@ -27,6 +27,8 @@ type Source interface {
 	// OffsetAt returns the first offset at or after timestamp, which may be one of the special ListOffsets values.
 	OffsetAt(timestamp int64, committedOnly bool) (int64, error)
 	Log() *commitlog.Log
+	// DeletedTo returns the offset below which records are known to have been deleted on request, and not by retention.
+	DeletedTo() int64
 	// Read returns whole batches from offset up to the exclusive offset end: at least one, and otherwise
 	// at most maxBytes. With committedOnly it also returns their aborted transactions. For records in remote storage,
 	// it may return errDownloading or errRemoteStorage. A batch that is known to be corrupt yields wire.CorruptMessage.

@@ -296,6 +296,7 @@ func (w *leaderEnv) expect(got, want string) {
 type fakeSource struct {
 	log         *commitlog.Log
 	failedReads atomic.Int32
+	deletedTo   atomic.Int64
 
 	mu    sync.Mutex
 	epoch int32
@@ -311,6 +312,7 @@ type fakeSource struct {
 func (s *fakeSource) Topic() string            { return topicName }
 func (s *fakeSource) Gone() bool               { return false }
 func (s *fakeSource) Log() *commitlog.Log      { return s.log }
+func (s *fakeSource) DeletedTo() int64         { return s.deletedTo.Load() }
 func (s *fakeSource) Sent(int)                 {}
 func (s *fakeSource) CheckFailedRead(*Records) { s.failedReads.Add(1) }
 

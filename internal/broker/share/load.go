@@ -41,7 +41,7 @@ func (p *partition) load() {
 	p.stored = storedBounds{start: loaded.startWritten, end: loaded.end}
 	p.leader.forgetFailures(p.key, found.StateEpoch, found.StartOffset)
 	p.reconfigureLocked()
-	p.storeStartLocked()
+	p.passDeletedLocked(p.source.Log().StartOffset())
 
 	for _, w := range p.waiters {
 		w.wake()

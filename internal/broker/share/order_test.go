@@ -409,6 +409,7 @@ func TestGroupStopsAtABatchWhoseKeysCannotBeRead(t *testing.T) {
 		w.expectFindings(string(health.QueueKeysUnreadable) + " at offset 2 of partition 0")
 
 		w.source.beforeRead = nil
+		w.source.deletedTo.Store(3)
 		w.deleteBefore(3)
 		w.expect(a.tries(), "3-3:1 ")
 		w.expectFindings("")

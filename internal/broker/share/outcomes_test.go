@@ -26,6 +26,12 @@ func (w *leaderEnv) expectOutcomes(want outcomes) {
 	if *s.Dropped != want.dropped {
 		w.t.Errorf("the status has %d dropped records, want %d", *s.Dropped, want.dropped)
 	}
+	if s.Expired != want.expired {
+		w.t.Errorf("the status has %d expired offsets, want %d", s.Expired, want.expired)
+	}
+	if s.Deleted != want.deleted {
+		w.t.Errorf("the status has %d deleted offsets, want %d", s.Deleted, want.deleted)
+	}
 	if dropping := want.reason != ""; s.Dropping != dropping {
 		w.t.Errorf("dropping is %t in the status, want %t", s.Dropping, dropping)
 	}
@@ -100,7 +106,9 @@ func TestRejectionNeitherEndsNorProlongsTheFinding(t *testing.T) {
 
 func TestRetentionDropsPendingDeadLetters(t *testing.T) {
 	r := newRecords(0, []offsetRange{{first: 0, last: 4, state: archiving}, {first: 5, last: 9, state: available}})
-	r.startAt(7)
+	if passed := r.startAt(7); passed != 2 {
+		t.Errorf("passed %d other offsets, want 2", passed)
+	}
 	if want := (outcomes{dropped: 5, reason: health.DeadLetterFailed}); r.outcomes != want {
 		t.Errorf("got %+v, want %+v", r.outcomes, want)
 	}

@@ -57,6 +57,8 @@ func (p *partition) noteFailuresLocked() {
 	total.topic, total.stateEpoch = p.source.Topic(), p.stateEpoch
 	total.deadLettered += added.deadLettered
 	total.dropped += added.dropped
+	total.expired += added.expired
+	total.deleted += added.deleted
 	if added.reason != "" {
 		total.reason, total.reasonMs = added.reason, l.nowMs()
 	}

@@ -180,12 +180,14 @@ func (r *records) compact() {
 const keptRanges = 64
 
 // startAt advances the start offset to the log start offset, archiving any records below it. In an ordered group, it stops at a record that
-// a member holds, which must keep blocking its key.
-func (r *records) startAt(offset int64) {
+// a member holds, which must keep blocking its key. It returns the number of incomplete offsets that it has passed, except for failed
+// records, which it counts as dropped itself.
+func (r *records) startAt(offset int64) (passed int64) {
 	if offset <= r.start {
-		return
+		return 0
 	}
 
+	finished := r.start + r.completed()
 	if r.keys != nil {
 		held := slices.IndexFunc(r.ranges, func(s offsetRange) bool { return s.state == acquired && s.first < offset })
 		if held >= 0 {
@@ -198,6 +200,7 @@ func (r *records) startAt(offset int64) {
 	r.change(r.start, offset-1, func(s *offsetRange) {
 		if s.state == archiving {
 			r.outcomes.drop(s, health.DeadLetterFailed)
+			finished += s.last - s.first + 1
 		}
 		s.state, s.owner, s.unwritten = archived, nil, false // the new start offset covers them
 	})
@@ -205,6 +208,7 @@ func (r *records) startAt(offset int64) {
 	if offset >= r.end {
 		r.start, r.end = offset, offset
 	}
+	return r.start + r.completed() - finished
 }
 
 // next returns the first deliverable offset. ok is false if the in-flight window is full.
@@ -358,10 +362,13 @@ func (r *records) count(in state) (n int64) {
 	return n
 }
 
-// outcomes counts the records that were rejected or ran out of attempts, by what became of them.
+// outcomes counts the records that a group has given up, by what became of them.
 type outcomes struct {
 	deadLettered, dropped int64
-	// reason is why records were last dropped. It ignores those that a member rejected in a group without a dead-letter topic.
+	// expired and deleted are the dropped offsets that retention and DeleteRecords have removed from the log.
+	expired, deleted int64
+	// reason is why records were last dropped. It ignores those that were deleted on request, or that a member rejected in a group without
+	// a dead-letter topic.
 	reason health.DropReason
 	// exhaustedTo is where the letters of records that ran out of attempts were last written, or the zero value.
 	exhaustedTo DeadLetterTopic

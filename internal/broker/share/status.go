@@ -9,6 +9,7 @@ import (
 )
 
 // Status returns the status of a share partition that this broker leads. An estimate reads a logarithmic number of batch headers.
+// It also makes the group pass any deleted records, which nothing else does while no member fetches.
 func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueStatus, error) {
 	source, err := l.opts.Find(topic, queue.Partition)
 	if err != nil {
@@ -16,13 +17,19 @@ func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueS
 	}
 	key := partitionKey{queue.Group, topic, queue.Partition}
 	config := l.opts.Group(queue.Group)
+	_, _, watermark, _ := source.Readable(false) // first, so that a later record does not seem to wait for a transaction
 	epoch, logStart, end, err := source.Readable(config.CommittedOnly)
 	if err != nil {
 		return nil, err
 	}
 
+	if queue.Start < logStart && l.existing(key) == nil {
+		l.openOvertaken(key, logStart)
+	}
+
 	// Ready and next start out from the stored offsets. The partition's state replaces them below, if it is loaded and current.
 	status := &adminapi.QueueStatus{Paced: config.BackoffMs > 0 || config.DelayMs > 0 || config.Ordered, DueEnd: end}
+	status.Uncommitted = max(watermark-max(end, queue.Start), 0)
 	next := min(max(queue.Start, logStart), end) // the first offset that was never delivered
 	status.Ready = end - next
 	if queue.Lag != nil {
@@ -36,6 +43,10 @@ func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueS
 		due.marks = slices.Clone(p.delay.marks)
 		// Without members, the offsets may have been altered since the state was loaded.
 		if p.records != nil && (p.sessions > 0 || p.records.start == queue.Start) {
+			if !p.claimed && !p.verifying {
+				p.passDeletedLocked(logStart)
+			}
+
 			// startAt changes the state, so it gets a copy.
 			snapshot := *p.records
 			snapshot.ranges = slices.Clone(snapshot.ranges)
@@ -72,6 +83,7 @@ func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueS
 	defer l.mu.Unlock()
 	failed := l.failures[key]
 	status.DeadLettered, status.Dropped = &failed.deadLettered, &failed.dropped
+	status.Expired, status.Deleted = failed.expired, failed.deleted
 	status.Dropping = failed.recentReason(l.nowMs()) != ""
 	return status, nil
 }

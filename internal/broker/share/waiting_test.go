@@ -327,7 +327,7 @@ func TestDeletedRecordsDoNotBlockADelayQueue(t *testing.T) {
 		if err := w.source.log.AdvanceStartOffset(2); err != nil {
 			t.Fatal(err)
 		}
-		w.expectStatus("ready 1, in flight 0, retrying 0, delayed 0, archived 0, estimated true")
+		w.expectStatus("ready 1, in flight 0, retrying 0, delayed 0, archived 2, estimated true")
 		a.receives("2-2:1 ", 0, 0)
 	})
 }

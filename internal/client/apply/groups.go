@@ -61,6 +61,9 @@ func (p *Plan) planGroups(ctx context.Context) error {
 	var changes []pendingConfigs
 	for _, entry := range groups {
 		diff := p.compareConfigs(kmsg.ConfigResourceTypeGroupConfig, entry.Name, entry.Configs, have[entry.Name])
+		if err := admin.CheckDelay(ctx, diff.ConfigChange, planned, listing); err != nil {
+			p.problems.addf(entry.line, "%w", err)
+		}
 		p.Warnings = append(p.Warnings, admin.GroupWarnings(ctx, diff.ConfigChange, have[entry.Name], planned, listing)...)
 		if len(diff.details) == 0 {
 			continue

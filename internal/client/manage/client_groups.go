@@ -32,6 +32,8 @@ type GroupState struct {
 	Queue []QueuePartition
 	// DeadLetterTopic is that of a share group, as its leaders report it.
 	DeadLetterTopic string
+	// AwaitedTransactions has sentences that name the open transactions for which a share group waits. Only NamedGroups sets it.
+	AwaitedTransactions []string
 }
 
 // loadGroups loads the named groups, and fails if the state of one of them is unknown.
@@ -89,7 +91,12 @@ func (c *Client) NamedGroups(names ...string) map[string]GroupState {
 			if err != nil {
 				return nil, err
 			}
-			return c.groupStates(op, groups)
+
+			states, err := c.groupStates(op, groups)
+			for i, state := range states {
+				states[i].AwaitedTransactions = c.manager.AwaitedTransactions(op, groups.Groups[state.Name])
+			}
+			return states, err
 		})
 
 		for _, name := range chunk {

@@ -9,10 +9,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
-
-const offsetResetKey = "share.auto.offset.reset"
 
 // PrepareQueue makes sure that a share group skips none of a topic's records unless the user has chosen that. reset is earliest, latest
 // or "", and becomes the group's share.auto.offset.reset if that is unset. A group with a position needs no permission for its configs.
@@ -36,9 +36,9 @@ func (c *Client) PrepareQueue(group, topic, reset string) (warnings []string, _ 
 			"To keep them, name a topic with brolga group alter --dead-letter-topic.")
 	}
 
-	switch current := all[group].Dynamic[offsetResetKey]; {
+	switch current := all[group].Dynamic[config.ShareOffsetResetKey]; {
 	case current != "" && reset != "" && current != reset:
-		return append(warnings, fmt.Sprintf("The group keeps its setting %s=%s.", offsetResetKey, current)), nil
+		return append(warnings, fmt.Sprintf("The group keeps its setting %s=%s.", config.ShareOffsetResetKey, current)), nil
 	case current != "":
 		return warnings, nil
 	case reset == "" && wouldSkip:
@@ -48,12 +48,31 @@ func (c *Client) PrepareQueue(group, topic, reset string) (warnings []string, _ 
 		return warnings, nil
 	}
 
-	change := ConfigChange{Set: map[string]string{offsetResetKey: cmp.Or(reset, "earliest")}}
+	change := ConfigChange{Set: map[string]string{config.ShareOffsetResetKey: cmp.Or(reset, "earliest")}}
 	_, err = c.ChangeGroupConfigs(group, GroupConfigChange{ConfigChange: change})
 	if placed && !wouldSkip { // the setting matters only for partitions that are empty or yet to be added
 		err = nil
 	}
 	return warnings, err
+}
+
+// SkipAbortedJobs sets share.isolation.level to read_committed on Apache Kafka, unless the group has set it. It returns a warning if it
+// cannot, and otherwise "". brolga's brokers need no change, because another default there is the operator's choice.
+func (c *Client) SkipAbortedJobs(group string) (warning string) {
+	features, err := clusterinfo.ReadFeatures(c.ctx, c.Kafka())
+	if err == nil && features.AdminAPI {
+		return ""
+	}
+
+	configs, err := c.GroupConfigs(group)
+	if err == nil && configs[config.ShareIsolationKey] == "" {
+		change := ConfigChange{Set: map[string]string{config.ShareIsolationKey: "read_committed"}}
+		_, err = c.ChangeGroupConfigs(group, GroupConfigChange{ConfigChange: change})
+	}
+	if err != nil {
+		return "Group " + group + " runs the jobs of aborted transactions, unless it has share.isolation.level=read_committed. " + err.Error()
+	}
+	return ""
 }
 
 // sharePosition reports whether a share group has a position in any partition of a topic, and whether it lacks one in a partition that

@@ -38,6 +38,12 @@ func (op *Operation) ChangeGroupConfigs(group string, req GroupConfigChange) (do
 		return done, err
 	}
 
+	admin := op.Manager.Resources()
+	named, listing := resources.ConfigChange{Name: group, Set: change.Set, Unset: change.Unset}, admin.ListGroupsOnce(op)
+	if err := admin.CheckDelay(op, named, resources.Planned{}, listing); err != nil {
+		return done, err
+	}
+
 	line := op.Manager.BrolgaCommand("group", "alter").On(group).addMap("--set", req.Set)
 	line.AddIf(len(req.Unset) > 0, "--unset", strings.Join(req.Unset, ","))
 	var prepared jsontype.Done
@@ -59,12 +65,10 @@ func (op *Operation) ChangeGroupConfigs(group string, req GroupConfigChange) (do
 		op.LogChange(history.Event{Group: group, Sentence: message})
 	}
 
-	admin := op.Manager.Resources()
 	current, _ := admin.Configs(op, kind, group) // the user may be allowed only to change them
 	return jsontype.Done{
 		DryRun: op.DryRun, Command: line.String(), Message: strings.TrimSpace(prepared.Message + " " + message),
-		Warnings: admin.GroupWarnings(op, resources.ConfigChange{Name: group, Set: change.Set, Unset: change.Unset}, current[group], planned,
-			admin.ListGroupsOnce(op)),
+		Warnings: admin.GroupWarnings(op, named, current[group], planned, listing),
 	}, nil
 }
 

@@ -98,7 +98,7 @@ type QueuePartition struct {
 	Topic     string          `json:"topic"`
 	Partition int32           `json:"partition"`
 	Ready     *jsontype.Int64 `json:"ready" doc:"Records that are due and that no member has acquired; null if the broker does not report it."`
-	Waiting   *jsontype.Int64 `json:"waiting" doc:"Records that wait for a backoff or a delay; null if the broker does not report it."`
+	Waiting   *jsontype.Int64 `json:"waiting" doc:"Records that wait for a backoff, a delay or an open transaction; null if the broker does not report it."`
 	Estimated bool            `json:"estimated,omitempty" doc:"Set if the split between ready and waiting records is an estimate."`
 	Held      *jsontype.Int64 `json:"held" doc:"Records currently acquired by members; null if the broker does not report it, as with Apache Kafka."`
 	Again     *jsontype.Int64 `json:"again" doc:"Records released and awaiting redelivery; null if unknown."`
@@ -108,7 +108,9 @@ type QueuePartition struct {
 
 	Archiving    jsontype.Int64  `json:"archiving" doc:"Failed records that wait until their dead letters are stored."`
 	DeadLettered *jsontype.Int64 `json:"deadLettered" doc:"Rejected or exhausted records that the current leader has written to the dead-letter topic since it started; null if unknown."`
-	Dropped      *jsontype.Int64 `json:"dropped" doc:"Records that were rejected or ran out of attempts on the current leader, and were not dead-lettered; null if unknown."`
+	Dropped      *jsontype.Int64 `json:"dropped" doc:"Records that failed on the current leader and were not dead-lettered, plus expired and deleted; null if unknown."`
+	Expired      jsontype.Int64  `json:"expired" doc:"Incomplete offsets that retention has removed, which is an upper bound for the records."`
+	Deleted      jsontype.Int64  `json:"deleted" doc:"Incomplete offsets that were deleted on request, which is an upper bound for the records."`
 }
 
 // DeleteGroups names groups to delete.

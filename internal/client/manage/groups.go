@@ -343,10 +343,11 @@ func QueueRow(p clusterinfo.TopicPartition, commit sampler.Commit) QueuePartitio
 	row := QueuePartition{Topic: p.Topic, Partition: p.Partition}
 	if queue := commit.Queue; queue != nil {
 		row.Ready, row.Held = new(jsontype.Int64(queue.Ready)), new(jsontype.Int64(queue.InFlight))
-		row.Waiting, row.Estimated = new(jsontype.Int64(queue.Retrying+queue.Delayed)), queue.Estimated
+		row.Waiting, row.Estimated = new(jsontype.Int64(queue.Retrying+queue.Delayed+queue.Uncommitted)), queue.Estimated
 		row.Blocked, row.BlockingOffset = new(jsontype.Int64(queue.Blocked)), (*jsontype.Int64)(queue.BlockingOffset)
 		row.Archiving = jsontype.Int64(queue.Archiving)
 		row.DeadLettered, row.Dropped = (*jsontype.Int64)(queue.DeadLettered), (*jsontype.Int64)(queue.Dropped)
+		row.Expired, row.Deleted = jsontype.Int64(queue.Expired), jsontype.Int64(queue.Deleted)
 	}
 	return row
 }

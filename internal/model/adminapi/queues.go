@@ -40,6 +40,8 @@ type QueueStatus struct {
 	InFlight int64 `json:"inFlight"`
 	Retrying int64 `json:"retrying"` // waiting for the retry backoff
 	Delayed  int64 `json:"delayed"`  // not due yet
+	// Uncommitted records are in or behind an open transaction, for which a read_committed group waits.
+	Uncommitted int64 `json:"uncommitted,omitempty"`
 	// Archiving records have failed, and wait until their dead letters are stored.
 	Archiving int64 `json:"archiving,omitempty"`
 	// DeadLetterTopic is where failed records go, or "" if they are dropped. The broker may not have created it yet.
@@ -58,4 +60,7 @@ type QueueStatus struct {
 	DeadLettered *int64 `json:"deadLettered,omitempty"`
 	Dropped      *int64 `json:"dropped,omitempty"`
 	Dropping     bool   `json:"dropping"` // the partition has the finding queue_records_dropped
+	// Dropped includes the incomplete offsets that retention (Expired) or DeleteRecords (Deleted) has removed. Some may have had no record.
+	Expired int64 `json:"expired,omitempty"`
+	Deleted int64 `json:"deleted,omitempty"`
 }

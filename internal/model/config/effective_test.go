@@ -70,7 +70,7 @@ func TestGroupValue(t *testing.T) {
 		{"consumer.heartbeat.interval.ms", []any{"6000", config.SourceGroup, true}},
 		{"consumer.session.timeout.ms", []any{"50000", config.SourceStaticBroker, true}},
 		{"consumer.assignment.interval.ms", []any{"2000", config.SourceDynamicDefaultBroker, true}},
-		{"share.isolation.level", []any{"read_uncommitted", config.SourceDefault, true}},
+		{"share.isolation.level", []any{"read_committed", config.SourceDefault, true}},
 		{"streams.assignor.name", []any{"sticky", config.SourceDefault, true}},
 		{"no.such.key", []any{"", config.SourceUnknown, false}},
 	} {
@@ -80,7 +80,7 @@ func TestGroupValue(t *testing.T) {
 	for _, tt := range []struct{ name, want string }{
 		{"consumer.heartbeat.interval.ms", "[{consumer.heartbeat.interval.ms 6000 8} {group.consumer.heartbeat.interval.ms 5000 5}]"},
 		{"consumer.session.timeout.ms", "[{group.consumer.session.timeout.ms 50000 4} {group.consumer.session.timeout.ms 45000 5}]"},
-		{"share.isolation.level", "[{share.isolation.level read_uncommitted 5}]"},
+		{"share.auto.offset.reset", "[{share.auto.offset.reset latest 5}]"},
 		{"no.such.key", "[]"},
 	} {
 		equal(t, tt.name, e.GroupSynonyms(tt.name, configs), tt.want)

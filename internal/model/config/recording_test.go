@@ -82,6 +82,9 @@ func TestKeysMatchKafka(t *testing.T) {
 		if name == "listener.security.protocol.map" { // Java's hash order
 			row[3] = got[3]
 		}
+		if name == config.ShareIsolationKey { // an intended difference
+			row[3] = "read_committed"
+		}
 		if g, w := strings.Join(got, "|"), strings.Join(row, "|"); g != w {
 			t.Errorf("got  %s\nwant %s", g, w)
 		}

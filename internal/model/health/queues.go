@@ -16,6 +16,7 @@ type DropReason string
 const (
 	AttemptsExhausted DropReason = "their delivery attempts ran out"
 	DeadLetterFailed  DropReason = "their dead letters could not be written"
+	Expired           DropReason = "retention deleted them before they were complete"
 )
 
 // DroppedPhrase describes a group with QueueRecordsDropped, like the phrases of Group.Problem.
@@ -91,23 +92,31 @@ const (
 		"A higher share.partition.max.record.locks lets other keys continue for longer, unless the node is at a memory limit."
 )
 
+// expiredRemedy is the remedy of QueueRecordsDropped for the reason Expired.
+const expiredRemedy = "Start the group's members or add more, or raise the topic's retention.ms and retention.bytes. " +
+	"brolga group describe counts the lost records. If the group is no longer needed, delete it."
+
 func (e *evaluation) checkQueues(problems []QueueProblem) {
 	problems = slices.SortedFunc(slices.Values(problems), QueueProblem.Compare)
 	for name, text := range queueFindings {
-		var groups, topics, causes []string
+		var groups, topics, causes, remedies []string
 		var blockers []Record
 		for _, p := range problems {
 			if p.Name != name {
 				continue
 			}
 
-			cause := text.cause
+			cause, remedy := text.cause, text.remedy
+			if p.Reason == Expired {
+				remedy = expiredRemedy
+			}
 			if name == QueueWindowFull && p.At != (Record{}) {
-				cause, text.remedy = blockedCause, blockedRemedy
+				cause, remedy = blockedCause, blockedRemedy
 				blockers = append(blockers, p.At)
 			}
 			groups = append(groups, p.Group)
 			topics = append(topics, p.Topic)
+			remedies = append(remedies, remedy)
 			causes = append(causes, strings.TrimSpace(fmt.Sprintf(cause, p.Group, p.Topic, p.Reason, p.At, p.DeadLetterTopic)+" "+p.Detail))
 		}
 		groups = distinct(groups)
@@ -122,7 +131,7 @@ func (e *evaluation) checkQueues(problems []QueueProblem) {
 			Topics:  distinct(topics),
 			Records: blockers,
 			Cause:   joinSentences(causes),
-			Remedy:  text.remedy,
+			Remedy:  strings.Join(distinct(remedies), " "),
 			Summary: pluralize(len(groups), "share group "+groups[0], wording.Count(len(groups), "share group")) + " " + text.predicate,
 			Command: []string{"kafka-configs", "--describe", "--group", groups[0]},
 		})

@@ -55,7 +55,8 @@ func (s *Share) collect(out *emitter) {
 		deadLettered := out.desc("brolga_share_dead_lettered_records_total", "Records that a share group wrote to its dead-letter topic.",
 			"group", "topic", "partition")
 		dropped := out.desc("brolga_share_dropped_records_total",
-			"Records that were rejected or ran out of attempts, and were not dead-lettered.", "group", "topic", "partition")
+			"Records that failed and were not dead-lettered, and offsets that were deleted before they were complete.",
+			"group", "topic", "partition")
 		for _, records := range all {
 			labels := []string{records.Group, records.Topic, strconv.Itoa(int(records.Partition))}
 			out.value(acquired, float64(records.Acquired), labels...)

@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
@@ -47,7 +48,11 @@ func (c *call) group() (manage.Group, error) {
 
 	result.History = c.groupCharts(cluster, time.Hour, group.Name)[group.Name].Lag
 	markGroup(cluster.Freshness(), group, &result)
-	result.Why = explainLag(cluster, group, ends, manage.BlockingTransactions(c.Manager, group), &result)
+	blocked := manage.BlockingTransactions(c.Manager, group)
+	result.Why = explainLag(cluster, group, ends, blocked, &result)
+	if causes := cluster.AwaitedTransactions(c, group); len(causes) > 0 && len(blocked) == 0 {
+		result.Why = append(result.Why, findingView(health.Finding{Name: "open_transaction", Severity: health.Notice, Cause: causes[0]}))
+	}
 	return result, nil
 }
 

@@ -79,6 +79,36 @@ func TestQueueThatDropsRecords(t *testing.T) {
 	s.soonExits(0, "brolga doctor || true", "Group workers dropped records of topic jobs, because their delivery attempts ran out.")
 }
 
+func TestDeletedJobsCountAsDropped(t *testing.T) {
+	harness.NotInProfile(t, "a leader change would reset the counts")
+	s := startQueue(t)
+	s.failAll("workers", kgo.AckAccept, 3)
+	s.run("seq 10 | brolga produce jobs; brolga topic delete-records jobs --all --yes")
+	s.soonExits(0, "brolga group describe workers", "DROPPED NOTE jobs 0 0 0 0 0 0 up to 10 delete-records removed up to 10")
+	s.exits(0, "brolga group describe workers --json", `"dropped": 10, "expired": 0, "deleted": 10,`)
+	s.prints("brolga group list --json | grep -c finding || true", "0")
+
+	// A position among the deleted records does not make them count again.
+	s.run("brolga group reset-offsets workers --topic jobs --to-offset 0 --yes")
+	s.soonExits(0, "brolga group describe workers", "COMMITTED .* jobs 0 13 13 0 ")
+}
+
+func TestDelayMustNotReachTheRetention(t *testing.T) {
+	s := startQueue(t)
+	s.run("brolga topic alter jobs --set retention.ms=1h --yes")
+	s.failAll("workers", kgo.AckAccept, 3)
+
+	const refusal = "retention time of topic jobs.* Raise the topic's retention.ms"
+	const group = "groups: [{name: workers, configs: {share.delivery.delay.ms: 1h}}]"
+	s.soonExits(1, "brolga group alter workers --set share.delivery.delay.ms=1h --dry-run", refusal)
+	s.exits(1, "brolga group alter workers --set share.delivery.delay.ms=1h", refusal)
+	s.exits(1, "echo '"+group+"' | brolga apply -", refusal)
+	s.prints("brolga group describe workers | grep -c share.delivery.delay.ms || true", "0")
+
+	s.run("brolga group alter workers --set share.delivery.delay.ms=59min")
+	s.exits(0, "echo '{"+group+", topics: [{name: jobs, configs: {retention.ms: 1d}}]}' | brolga apply -", "Applied 2 changes")
+}
+
 func TestStuckKeyCanBeSeen(t *testing.T) {
 	s := startQueue(t)
 	const alter = "brolga group alter workers --set share.delivery.order=key "
@@ -162,7 +192,6 @@ func TestSettingsWithoutEffect(t *testing.T) {
 		"workers --set share.auto.offset.reset=latest":     "already has a position.* brolga group reset-offsets",
 		"workers --set share.retry.backoff.max.ms=500":     "it is below share.retry.backoff.ms",
 		"workers --set share.assignor.offload.enable=true": "always computed outside",
-		"workers --set share.delivery.delay.ms=2h":         "retention time of topic jobs.* Raise the topic's retention.ms",
 		"new --set share.delivery.delay.ms=8d":             "retention time of any topic with the default retention.ms",
 
 		"workers --set share.retry.backoff.ms=0 --set share.retry.backoff.max.ms=1h": "the group has no retry backoff",

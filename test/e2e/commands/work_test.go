@@ -326,6 +326,9 @@ func TestWorkNamesMissingPermissions(t *testing.T) {
 	s.soonExits(0, "as w consume jobs", "a")
 	w := s.work(args)
 	w.await(w.Stdout, `"a"`)
+	if harness.Kafka() {
+		w.await(w.Stderr, "Warning: Group g runs the jobs of aborted transactions.* You need ALTER_CONFIGS on group g")
+	}
 	w.stop(1, 0, 0, 0)
 
 	// With a position, READ is enough.
@@ -358,6 +361,27 @@ func TestWorkReadsAllPartitionsAndPassesTransactionMarkers(t *testing.T) {
 		s.soonExits(0, `brolga group describe g --json | grep -c '"committedOffset": 8,'`, "^3$")
 	}
 	w.stop(18, 0, 0, 0)
+}
+
+// On Kafka, the command has to set the group's isolation level.
+func TestWorkSkipsAbortedJobs(t *testing.T) {
+	s := startJobs(t)
+	producer := harness.NewFranz(t, s.address, kgo.TransactionalID("t"))
+	for _, commit := range []bool{false, true} {
+		s.check(producer.BeginTransaction())
+		s.check(producer.ProduceSync(t.Context(), &kgo.Record{Topic: "jobs", Value: fmt.Append(nil, "committed=", commit)}).FirstErr())
+		s.check(producer.EndTransaction(t.Context(), kgo.TransactionEndTry(commit)))
+	}
+
+	w := s.work("g jobs --from-beginning -- cat")
+	w.await(w.Stdout, "committed=true")
+	w.stop(1, 0, 0, 0)
+
+	s.run("brolga group alter own --set share.isolation.level=read_uncommitted")
+	s.soonExits(0, `"$BINARY" configs --bootstrap-server `+s.address+" --describe --group own", "share.isolation.level=read_uncommitted")
+	w = s.work("own jobs --from-beginning -- cat")
+	w.await(w.Stdout, "committed=true")
+	w.stop(2, 0, 0, 0)
 }
 
 func TestWorkDecodesWithTheRegistryAndOutlastsItsOutage(t *testing.T) {

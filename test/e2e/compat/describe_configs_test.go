@@ -62,6 +62,10 @@ func TestDescribeConfigs(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := slices.Collect(strings.Lines(string(recorded)))
+			if !harness.Kafka() { // brolga has another default, and a broker key for it
+				intended := func(line string) bool { return strings.HasPrefix(line, "share.isolation.level\t") }
+				got, want = slices.DeleteFunc(got, intended), slices.DeleteFunc(want, intended)
+			}
 			for _, line := range want {
 				if !slices.Contains(got, line) {
 					t.Errorf("missing: %s", line)

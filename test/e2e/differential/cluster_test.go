@@ -64,7 +64,9 @@ func configs() []string {
 }
 
 // kafkaBehavior overrides the defaults in which brolga differs. Kafka ignores these configs.
-var kafkaBehavior = []string{"log.durability=os", "group.share.retry.backoff.ms=0", "group.share.failed.records=drop"}
+var kafkaBehavior = []string{
+	"log.durability=os", "group.share.retry.backoff.ms=0", "group.share.failed.records=drop", "group.share.isolation.level=read_uncommitted",
+}
 
 func startCluster(t *testing.T, overrides ...string) *cluster {
 	t.Helper()

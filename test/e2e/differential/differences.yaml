@@ -844,6 +844,28 @@
   reason: A mistake does not skip records.
   patterns:
     - {field: '(DescribeShareGroupOffsets|ShareFetch)\..*', history: 'negative offset', extent: sequence}
+- name: share-isolation
+  section: Share groups
+  brolga: A group receives only [committed records](../use/share-groups.md#transactions) by default. `group.share.isolation.level=read_uncommitted` restores Kafka's behavior.
+  kafka: It also receives those of open and aborted transactions.
+  reason: A worker must not run a job that its producer has withdrawn.
+  patterns: # the test sets Kafka's value with a broker key that Kafka lacks
+    - {field: 'DescribeConfigs\..*\.Configs\[share\.isolation\.level\]\.(ConfigSource|Synonyms).*'}
+- name: share-awaited-topic
+  section: Share groups
+  brolga: A topic that is created while a group subscribes to it is [read from its beginning](../use/share-groups.md#where-a-group-starts), unless the group has set `share.auto.offset.reset`.
+  kafka: The group starts at its end.
+  reason: A worker that is deployed before its producer misses no job.
+  patterns:
+    - {field: 'DescribeShareGroupOffsets\..*\.(StartOffset|Lag)', kafka: '-1', history: '(?s)ShareGroupHeartbeat.*CreateTopics', extent: sequence}
+    - {field: 'ShareFetch\.(Responses|.*\.AcquiredRecords)', kafka: 'null', history: '(?s)ShareGroupHeartbeat.*CreateTopics', extent: sequence}
+- name: share-start-in-log
+  section: Share groups
+  brolga: A start offset that is set below the start of the log is raised to it.
+  kafka: It is stored as it is.
+  reason: Only the records that are deleted later [count as dropped](../use/share-groups.md#retention).
+  patterns:
+    - {field: 'DescribeShareGroupOffsets\..*\.StartOffset', history: '(?s)LowWatermark:.*AlterShareGroupOffsets'}
 - name: retry-backoff
   section: Share groups
   brolga: A released record [waits](../use/share-groups.md#retry-backoff) for a second, and longer after each attempt. `group.share.retry.backoff.ms=0` restores Kafka's behavior.

@@ -213,3 +213,42 @@ func TestDelayQueueWithTransactionsAndBrokerTimestamps(t *testing.T) {
 		}
 	})
 }
+
+func TestQueueBlockedByTransaction(t *testing.T) {
+	runObserved(t, smallShareState, func(c *Cluster, h *healthObserver) {
+		c.CreateTopic("jobs", 1)
+		c.configureQueue("workers", "lag.warning.ms=60000")
+		defer c.runWorker("workers", "jobs", func(*kgo.Record) bool { return true })()
+		producer := c.Client(kgo.TransactionalID("shop"), kgo.TransactionTimeout(10*time.Minute))
+		for _, end := range []kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort, kgo.TryCommit} {
+			c.noError(producer.BeginTransaction())
+			c.noError(producer.ProduceSync(context.Background(), &kgo.Record{Topic: "jobs"}).FirstErr())
+			time.Sleep(45 * time.Second)
+			c.noError(h.problems())
+			time.Sleep(15 * time.Second)
+			h.await(health.GroupBlocked, "Group workers is blocked on jobs-0 by transaction shop of producer")
+			c.noError(producer.EndTransaction(context.Background(), end))
+			h.awaitHealthy()
+		}
+	})
+}
+
+func TestRetentionDropsTheJobsOfAStoppedQueue(t *testing.T) {
+	runObserved(t, append(smallShareState, "log.retention.check.interval.ms=1000"), func(c *Cluster, h *healthObserver) {
+		c.CreateTopic("jobs", 1, "retention.ms=120000")
+		c.configureQueue("workers")
+		c.fill("jobs", 1)
+		stop := c.runWorker("workers", "jobs", func(*kgo.Record) bool { return true })
+		time.Sleep(15 * time.Second)
+		stop()
+
+		c.fill("jobs", 100)
+		_, err := c.Admin().DeleteRecords(context.Background(), kadm.OffsetsList{{Topic: "jobs", At: 11}}.Offsets())
+		c.noError(err)
+		time.Sleep(time.Minute)
+		c.noError(h.problems())
+
+		time.Sleep(2 * time.Minute)
+		h.await(health.QueueRecordsDropped, "Group workers dropped records of topic jobs, because retention deleted them")
+	})
+}

@@ -60,10 +60,10 @@ func (f *Fleet) StartQueue(t testing.TB) *Queue {
 }
 
 // ShareWorker starts a franz-go member that behaves like share_worker.py in test/e2e/compat/python, and returns its output.
-func (f *Fleet) ShareWorker(t testing.TB, group string) *harness.Output {
+func (f *Fleet) ShareWorker(t testing.TB, group string, opts ...kgo.Opt) *harness.Output {
 	out := new(harness.Output)
 	// With this context, closing the member does not wait for nodes that the cleanup has already ended.
-	member := f.Client(t, kgo.WithContext(t.Context()), kgo.ShareGroup(group), kgo.ConsumeTopics(QueueTopic))
+	member := f.Client(t, append([]kgo.Opt{kgo.WithContext(t.Context()), kgo.ShareGroup(group), kgo.ConsumeTopics(QueueTopic)}, opts...)...)
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
 	running.Go(func() {

@@ -378,7 +378,7 @@ groups:
         labels: {severity: warning, finding: queue_records_dropped}
         annotations:
           summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: {{ $value }} share groups dropped records"
-          description: "Give the group a working dead-letter topic, and find out why its members fail."
+          description: "brolga doctor names the reason. Raise the topic's retention, or give the group a working dead-letter topic."
           runbook: "docs/operate/runbook.md#brolgaqueuerecordsdropped"
 
       - alert: BrolgaQueueDeadLettersWaiting

@@ -166,6 +166,8 @@ type groupDetails struct {
 	DeadLetterTopic string            `json:"deadLetterTopic,omitempty"`
 	Queues          []groupQueue      `json:"queues,omitempty"`
 	Configs         map[string]string `json:"configs,omitempty"`
+	// AwaitedTransactions has a sentence for each partition in which a share group waits for an open transaction.
+	AwaitedTransactions []string `json:"awaitedTransactions,omitempty"`
 }
 
 type groupOffset struct {
@@ -195,7 +197,8 @@ func groupDescribe(env *process.Env) *cobra.Command {
 			"hyphen, or as null in JSON. WAIT is how long the oldest uncommitted record has waited, as measured by the brokers. " +
 			"For a share group, the committed offset is the start offset, and the records are " +
 			"counted by state. A record that was rejected or ran out of attempts is DEAD-LETTERED if it was written to the dead-letter " +
-			"topic, and DROPPED if it never will be. Each partition's leader counts them since it started. Unless the group names that " +
+			"topic, and DROPPED if it never will be. DROPPED also counts the offsets that retention or delete-records removed before " +
+			"they were complete. Each partition's leader counts them since it started. Unless the group names a dead-letter " +
 			"topic, the brokers create it for the first dead letter. " +
 			"--json prints an object for one name, and otherwise an array.\n\n" + patternHelp,
 		Example: "brolga group describe billing\nbrolga group describe 'billing*' --json",
@@ -214,6 +217,9 @@ func groupDescribe(env *process.Env) *cobra.Command {
 func explainWait(c action.Call, group manage.GroupState) {
 	if remedy := manage.OvertakenRemedy(group.GroupRow, group.Offsets); remedy != "" {
 		c.Env.Outln("\n" + strings.TrimSpace(remedy))
+	}
+	if len(group.AwaitedTransactions) > 0 {
+		c.Env.Outln("\n" + strings.Join(group.AwaitedTransactions, "\n"))
 	}
 	if len(group.Report.Waits) == 0 {
 		return
@@ -237,6 +243,7 @@ func describeGroup(c action.Call, group manage.GroupState) (any, error) {
 
 	details := groupDetails{
 		groupSummary: summarizeGroup(group), Coordinator: group.Coordinator, Assignor: group.Assignor, Explanation: group.Report.Explain(),
+		AwaitedTransactions: group.AwaitedTransactions,
 	}
 	var offsets, members [][]string
 	for _, o := range group.Offsets {

@@ -107,6 +107,9 @@ type groupQueue struct {
 	// DeadLettered and Dropped are nil if the leader does not report them.
 	DeadLettered *int64 `json:"deadLettered"`
 	Dropped      *int64 `json:"dropped"`
+	// Dropped includes the incomplete offsets that retention (Expired) or a request (Deleted) has removed. Some may have had no record.
+	Expired int64 `json:"expired"`
+	Deleted int64 `json:"deleted"`
 	// Estimated is set if the split between Ready and Waiting is an estimate.
 	Estimated bool `json:"estimated"`
 }
@@ -118,6 +121,7 @@ func queuesOf(partitions []manage.QueuePartition) (queues []groupQueue, rows [][
 			Topic: p.Topic, Partition: p.Partition, Ready: int64(*p.Ready), InFlight: int64(*p.Held), Waiting: int64(*p.Waiting),
 			Blocked: int64(*p.Blocked), BlockingOffset: (*int64)(p.BlockingOffset), Archiving: int64(p.Archiving),
 			DeadLettered: (*int64)(p.DeadLettered), Dropped: (*int64)(p.Dropped), Estimated: p.Estimated,
+			Expired: int64(p.Expired), Deleted: int64(p.Deleted),
 		}
 		var notes []string
 		if queue.Dropped == nil {
@@ -133,9 +137,20 @@ func queuesOf(partitions []manage.QueuePartition) (queues []groupQueue, rows [][
 			notes = append(notes, fmt.Sprintf("Failed records that wait for their dead letters: %d.", queue.Archiving))
 		}
 
+		if queue.Expired > 0 {
+			notes = append(notes, fmt.Sprintf("Retention removed up to %d.", queue.Expired))
+		}
+		if queue.Deleted > 0 {
+			notes = append(notes, fmt.Sprintf("delete-records removed up to %d.", queue.Deleted))
+		}
+		var dropped any = queue.Dropped
+		if queue.Expired+queue.Deleted > 0 {
+			dropped = fmt.Sprint("up to ", *queue.Dropped)
+		}
+
 		queues = append(queues, queue)
 		rows = append(rows, action.Row(queue.Topic, queue.Partition, queue.Ready, queue.InFlight, queue.Waiting,
-			queue.Blocked, queue.DeadLettered, queue.Dropped, strings.Join(notes, " ")))
+			queue.Blocked, queue.DeadLettered, dropped, strings.Join(notes, " ")))
 	}
 	return queues, rows
 }

@@ -132,6 +132,9 @@ func (w *work) run(c action.Call, args []string) (err error) {
 	if err != nil {
 		return err
 	}
+	if warning := c.Cluster.SkipAbortedJobs(w.Group); warning != "" {
+		warnings = append(warnings, warning)
+	}
 	for _, warning := range warnings {
 		c.Warn(warning)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
@@ -59,11 +60,8 @@ func (a Admin) GroupWarnings(
 	for _, key := range slices.Sorted(maps.Keys(change.Set)) {
 		if reason := a.whyNoEffect(ctx, group, key); reason != "" {
 			warn(key + " has no effect, because " + reason)
-		} else if key == delayKey {
-			for _, topic := range a.shortRetentions(ctx, group, planned) {
-				warn("The delivery delay is at least the retention time of " + topic + ", so records can be deleted before they are due. " +
-					"Raise the topic's retention.ms with brolga topic alter, or shorten " + delayKey + ".")
-			}
+		} else if key == delayKey && len(group.offsets) == 0 && group.outlasts(a.defaultRetention(ctx)) { // its topics are not known yet
+			warn(delayTooLong("any topic with the default retention.ms"))
 		}
 	}
 
@@ -121,7 +119,7 @@ func (a Admin) whyNoEffect(ctx context.Context, group changedGroup, key string) 
 	case forOtherKind:
 		return fmt.Sprintf("it applies only to %s groups, and this is a %s group. "+
 			"Check the group's name and the protocol that its clients use, or unset the config.", kind, group.kind)
-	case key == "share.auto.offset.reset" && slices.ContainsFunc(group.offsets.Sorted(), hasPosition):
+	case key == config.ShareOffsetResetKey && slices.ContainsFunc(group.offsets.Sorted(), hasPosition):
 		return "the group already has a position, except in partitions that it has yet to read. " +
 			"To move it, stop its members and use brolga group reset-offsets."
 	case key == maxBackoffKey && group.number(backoffKey) == 0:
@@ -136,23 +134,33 @@ func (a Admin) whyNoEffect(ctx context.Context, group changedGroup, key string) 
 	return ""
 }
 
-// shortRetentions returns the topics of a share group that can delete a record before its delay has passed, as phrases.
-func (a Admin) shortRetentions(ctx context.Context, group changedGroup, planned Planned) (short []string) {
-	delay := group.number(delayKey)
-	if len(group.offsets) == 0 && delay >= retentionLimit(a.defaultRetention(ctx), 0) {
-		return []string{"any topic with the default retention.ms"} // the group's topics are not known yet
+// CheckDelay refuses a change that sets a delivery delay within which a topic of the group would delete its records. What the user may
+// not describe is not checked.
+func (a Admin) CheckDelay(ctx context.Context, change ConfigChange, planned Planned, groups GroupListing) error {
+	if change.Set[delayKey] == "" {
+		return nil
 	}
 
+	group := a.describeChange(ctx, change, Configs{}, groups)
 	names := slices.Sorted(maps.Keys(group.offsets))
 	topics, _ := a.Configs(ctx, kmsg.ConfigResourceTypeTopic, names...)
 	for _, name := range names {
-		configs := topics[name].Effective
-		retention := cmp.Or(planned.Topics[name]["retention.ms"], configs["retention.ms"])
-		if strings.Contains(configs["cleanup.policy"], "delete") && delay >= retentionLimit(retention, 0) {
-			short = append(short, "topic "+name)
+		value := func(key string) string { return cmp.Or(planned.Topics[name][key], topics[name].Effective[key]) }
+		if strings.Contains(value("cleanup.policy"), "delete") && group.outlasts(value("retention.ms")) {
+			return failure.Invalid(delayKey, "Group "+change.Name+": "+delayTooLong("topic "+name))
 		}
 	}
-	return short
+	return nil
+}
+
+func delayTooLong(topics string) string {
+	return "The delivery delay is at least the retention time of " + topics + ", so records can be deleted before they are due. " +
+		"Raise the topic's retention.ms with brolga topic alter, or shorten " + delayKey + "."
+}
+
+// outlasts reports whether the group has a delivery delay that reaches a value of retention.ms.
+func (g changedGroup) outlasts(retention string) bool {
+	return g.number(delayKey) >= max(retentionLimit(retention, 0), 1)
 }
 
 // dropsRecords reports whether the group has opted out of a dead-letter topic.

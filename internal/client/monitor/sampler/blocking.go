@@ -3,6 +3,8 @@ package sampler
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/records/rangeread"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // blockingAfter is how long a transaction must be open before its partitions show it. It is a finding only after a group's own limit.
@@ -148,4 +151,35 @@ func (r *firstRecords) put(at offsetRange, offset int64) {
 		r.offsets = map[offsetRange]int64{}
 	}
 	r.offsets[at] = offset
+}
+
+// AwaitedTransactions returns a sentence for each partition in which a share group has nothing to deliver until a transaction ends.
+// Unlike the finding group_blocked, it does not wait until that has taken too long. It sends no request if there is no such partition.
+func (s *Sampler) AwaitedTransactions(ctx context.Context, group *Group) (causes []string) {
+	var held []clusterinfo.TopicPartition
+	for p, c := range group.Commits {
+		if c.Queue != nil && c.Queue.Uncommitted > 0 && c.Queue.Ready+c.Queue.Delayed == 0 {
+			held = append(held, p)
+		}
+	}
+	if len(held) == 0 {
+		return nil
+	}
+
+	transactions := cmp.Or(s.LatestTransactions(ctx), new(Transactions))
+	for _, p := range held {
+		blocked := health.BlockedGroup{Group: group.Name, Producer: -1, Partitions: []string{fmt.Sprint(p.Topic, "-", p.Partition)}}
+		// Without delayed records, the due ones end at the last stable offset.
+		holdsBack := func(open TransactionPartition) bool {
+			return open.TopicPartition == p && open.From == group.Commits[p].Queue.DueEnd
+		}
+		for _, txn := range transactions.Open {
+			if slices.ContainsFunc(txn.Partitions, holdsBack) {
+				blocked.Producer, blocked.TransactionalID = txn.Producer, txn.ID
+			}
+		}
+		causes = append(causes, blocked.Cause())
+	}
+	slices.Sort(causes)
+	return causes
 }

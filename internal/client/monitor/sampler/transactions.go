@@ -418,6 +418,11 @@ const maxTransactionsAge = 15 * time.Second
 
 // LatestTransactions returns the open transactions, or nil if no recent snapshot is available.
 func (s *Sampler) LatestTransactions(ctx context.Context) *Transactions {
+	if s.Ends.manual { // nothing polls for a command, which gets the transactions in the topics of its latest LoadEnds
+		t, _ := s.fetchTransactions(ctx, nil)
+		return t
+	}
+
 	if t := s.Transactions.Newest.Load(); t != nil && s.Now().Sub(t.At) > maxTransactionsAge && s.Transactions.Problem() == nil {
 		s.AwaitRefresh(ctx, s.Transactions)
 	}

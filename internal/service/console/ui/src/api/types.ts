@@ -1875,7 +1875,7 @@ export interface QueuePartition {
   partition: number;
   /** Records that are due and that no member has acquired; null if the broker does not report it. */
   ready: Int64 | null;
-  /** Records that wait for a backoff or a delay; null if the broker does not report it. */
+  /** Records that wait for a backoff, a delay or an open transaction; null if the broker does not report it. */
   waiting: Int64 | null;
   /** Set if the split between ready and waiting records is an estimate. */
   estimated?: boolean;
@@ -1891,8 +1891,12 @@ export interface QueuePartition {
   archiving: Int64;
   /** Rejected or exhausted records that the current leader has written to the dead-letter topic since it started; null if unknown. */
   deadLettered: Int64 | null;
-  /** Records that were rejected or ran out of attempts on the current leader, and were not dead-lettered; null if unknown. */
+  /** Records that failed on the current leader and were not dead-lettered, plus expired and deleted; null if unknown. */
   dropped: Int64 | null;
+  /** Incomplete offsets that retention has removed, which is an upper bound for the records. */
+  expired: Int64;
+  /** Incomplete offsets that were deleted on request, which is an upper bound for the records. */
+  deleted: Int64;
 }
 
 export interface Topology {
