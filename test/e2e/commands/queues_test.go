@@ -229,7 +229,7 @@ func TestDeadLettersHaveCopiesUnlessAnACLExposesThem(t *testing.T) {
 	s.soonExits(0, "brolga acl list", "intern")
 	s.failAll("workers", kgo.AckReject, 3)
 	s.soonExits(0, "brolga doctor || true", "without copies .* no match on topic jobs: .*resourceName=dlq.workers.*principal=User:intern")
-	s.prints("brolga consume dlq.workers", "1 2 3")
+	s.prints("brolga consume dlq.workers", "1 2 3 null null null")
 }
 
 func TestRedriveReadsOriginalsWithTheCallersPermissions(t *testing.T) {
