@@ -111,7 +111,9 @@ func TestCopyOfRunningNode(t *testing.T) {
 			}
 			c.keepBusy("afterwards", 3)
 			for _, f := range m.Node().Health().Findings {
-				if f.Name != health.LostRecords {
+				// The metadata may be from before the topic was created, and its directory from afterwards.
+				forgotten := f.Name == health.StrayPartitions && strings.Contains(f.Cause, `"during"`)
+				if f.Name != health.LostRecords && !forgotten {
 					c.T.Errorf("seed %d: %+v", seed, f)
 				}
 			}
