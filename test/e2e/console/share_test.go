@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -47,6 +48,39 @@ func TestBlockedRecordsLinkToTheirBlocker(t *testing.T) {
 	}
 	harness.NewFranz(t, w.broker.Address, kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs")).PollFetches(t.Context())
 	runBrowser(t, "share-order.test.mjs", w.env()...)
+}
+
+func TestQueueExplainsDeletedAndUncommittedRecords(t *testing.T) {
+	harness.NotInProfile(t, "a leader change would reset the count of dropped records")
+	if harness.Kafka() {
+		t.Skip("Kafka does not count dropped records")
+	}
+	t.Parallel()
+	w := newWorld(t)
+	harness.CreateTopic(t, w.broker.Address, "jobs", 1)
+	check := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	client := harness.NewFranz(t, w.broker.Address, kgo.DefaultProduceTopic("jobs"))
+	setGroup(t, client, "workers", "share.auto.offset.reset=earliest")
+	check(client.ProduceSync(t.Context(), kgo.StringRecord("done")).First())
+	worker := harness.NewFranz(t, w.broker.Address, kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs"))
+	worker.PollFetches(t.Context()).EachRecord(func(r *kgo.Record) { r.Ack(kgo.AckAccept) })
+	check(nil, worker.FlushAcks(t.Context()))
+	worker.Close()
+
+	for range 3 {
+		check(client.ProduceSync(t.Context(), kgo.StringRecord("deleted")).First())
+	}
+	check(kadm.NewClient(client).DeleteRecords(t.Context(), kadm.OffsetsList{{Topic: "jobs", At: 4}}.Offsets()))
+	producer := harness.NewFranz(t, w.broker.Address, kgo.TransactionalID("shop"), kgo.TransactionTimeout(10*time.Minute))
+	check(nil, producer.BeginTransaction())
+	check(producer.ProduceSync(t.Context(), &kgo.Record{Topic: "jobs"}).First())
+	runBrowser(t, "share-held.test.mjs", w.env()...)
 }
 
 // TestQueueWithDefaults tests the automatic dead-letter topic, the order of a redrive and the form for a share group's settings.

@@ -26,7 +26,10 @@ export function ShareQueue({ group }: { group: Group }) {
   // The dead-letter topic is checked in a separate, rarer request. Its name is in the key, so that a new one is checked at once.
   const checked = useLoad(`${path}/${queue?.deadLetters}`, (signal) => get<Queue>(path, { check: true }, signal), checkIntervalMs);
   const warning = checked.data?.warning;
-  const archiving = queue?.partitions.reduce((sum, p) => sum + Number(p.archiving), 0) ?? 0;
+  const total = (field: "archiving" | "expired" | "deleted") => queue?.partitions.reduce((sum, p) => sum + Number(p[field]), 0) ?? 0;
+  const archiving = total("archiving");
+  const expired = total("expired");
+  const deleted = total("deleted");
 
   const byPartition = new Map(queue?.partitions.map((p) => [`${p.topic}/${p.partition}`, p]));
   const queueOf = (o: GroupOffset) => byPartition.get(`${o.topic}/${o.partition}`);
@@ -110,10 +113,10 @@ export function ShareQueue({ group }: { group: Group }) {
     {
       id: "dropped",
       title: "Dropped",
-      width: "76px",
+      width: expired + deleted > 0 ? "120px" : "76px",
       num: true,
       value: (o) => amount(queueOf(o)?.dropped),
-      cell: (o) => count(queueOf(o)?.dropped),
+      cell: (o) => (Number(queueOf(o)?.expired) + Number(queueOf(o)?.deleted) > 0 ? "up to " : "") + count(queueOf(o)?.dropped),
     },
     { id: "behind", title: "Time lag", width: "96px", num: true, value: (o) => amount(o.timeBehind), cell: (o) => duration(o.timeBehind) },
     {
@@ -154,6 +157,8 @@ export function ShareQueue({ group }: { group: Group }) {
           <Link href={to.cluster(id, "overview")}>overview</Link> says how to repair the topic.
         </Note>
       )}
+      {expired > 0 && <Note level="info">Retention removed up to {plural(expired, "record")} that the group had not completed.</Note>}
+      {deleted > 0 && <Note level="info">A deletion removed up to {plural(deleted, "record")} that the group had not completed.</Note>}
       <DataTable
         label="Queue by partition"
         columns={columns}
@@ -166,10 +171,11 @@ export function ShareQueue({ group }: { group: Group }) {
       />
       <p className="muted">
         Records before the start offset are complete. Ready records can be delivered, records in flight are locked by a member, and waiting
-        records are held back by the retry backoff or the delivery delay. Released counts those among them that a member has returned. Key
-        order makes blocked records wait for an earlier record with the same key; their count links to the record that blocks the most. A
-        record that was rejected or ran out of attempts is dead-lettered once it is in the dead-letter topic, and dropped if it never will
-        be; each leader counts them since it started. {queue?.partitions.some((p) => p.estimated) && "A tilde marks an estimate."}{" "}
+        records are held back by the retry backoff, the delivery delay or an open transaction. Released counts those among them that a
+        member has returned. Key order makes blocked records wait for an earlier record with the same key; their count links to the record
+        that blocks the most. A record that was rejected or ran out of attempts is dead-lettered once it is in the dead-letter topic, and
+        dropped if it never will be. Records that are deleted before they are complete are dropped too. Each leader counts them since it
+        started. {queue?.partitions.some((p) => p.estimated) && "A tilde marks an estimate."}{" "}
         {queue?.partitions.some((p) => p.dropped === null) &&
           "A dash means unknown: most counts require a current brolga broker as the leader."}{" "}
         {queue?.problem}
