@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/group"
 	"github.com/brolga-io/brolga/internal/broker/mirror"
 	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/broker/share"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metrics"
@@ -37,6 +38,7 @@ func (b *brokerPart) buildBackups() {
 			resp, err := b.mirrorPeers.send(broker, mirror.PeerRequest{Store: &req})
 			return resp.Skipped, err
 		},
+		StoreCompleted: func(original share.Progress) error { return b.sharePersister.StoreCompleted(original) }, // it is built later
 	})
 
 	b.backups = backup.New(backup.Options{

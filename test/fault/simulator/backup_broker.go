@@ -41,6 +41,7 @@ func (p *process) buildBackups() {
 		Defaults: func() map[string]string { return config.MirroredDefaults(p.static.Lookup) },
 		Space:    func(int32) adminapi.RestoreSpace { return adminapi.RestoreSpace{Bytes: 1 << 40, Known: true} },
 		Send:     p.sendToGroup, StoreStarts: p.storeStarts, Log: p.traceLog(), Sched: p.runtime.Scheduler,
+		StoreCompleted: p.persister.StoreCompleted,
 	})
 	p.orphans = txn.NewOrphans(txn.OrphanOptions{
 		Runtime: p.runtime, BrokerID: p.node.id, Coordinator: p.txns, Producers: p.replicas.LeaderProducers, Admin: p.askSettled,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/share"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -41,6 +42,9 @@ type fixture struct {
 	lose bool
 	// offsets holds the committed offsets, by "group partition".
 	offsets map[string]int64
+	// progress holds the arguments of StoreCompleted. The first calls fail with progressErrors instead.
+	progress       []share.Progress
+	progressErrors []error
 	// commitError, if set, decides the result of a group's commit.
 	commitError func(group string) wire.ErrorCode
 }
@@ -60,11 +64,11 @@ func newFixture(t *testing.T) *fixture {
 	must(t, err)
 	f.defaults = config.MirroredDefaults(static.Lookup)
 	f.r = New(Options{Image: f.image, Storage: remotelog.New(remotelog.Options{Store: f.store}), Send: f.coordinate,
-		StoreStarts: f.storeStarts,
-		Config:      func() config.Effective { return config.Effective{Static: static} },
-		Defaults:    func() map[string]string { return f.defaults },
-		Space:       func(int32) adminapi.RestoreSpace { return adminapi.RestoreSpace{Bytes: f.room, Known: true} },
-		Controller:  controller.StorageClient{BrokerID: 1, BrokerEpoch: func() int64 { return 0 }, Send: f.control}})
+		StoreStarts: f.storeStarts, StoreCompleted: f.storeCompleted,
+		Config:     func() config.Effective { return config.Effective{Static: static} },
+		Defaults:   func() map[string]string { return f.defaults },
+		Space:      func(int32) adminapi.RestoreSpace { return adminapi.RestoreSpace{Bytes: f.room, Known: true} },
+		Controller: controller.StorageClient{BrokerID: 1, BrokerEpoch: func() int64 { return 0 }, Send: f.control}})
 	f.apply(&wire.StorageRecord{StorageId: storageID, Version: 1},
 		&wire.RegisterBrokerRecord{BrokerId: 1, Features: []wire.RegisterBrokerRecordBrokerFeature{{Name: metadata.StorageConfigured}}})
 	f.topic(metadata.OffsetsTopic, 1)

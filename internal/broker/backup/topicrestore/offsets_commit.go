@@ -25,6 +25,8 @@ type groupCommit struct {
 	kept int
 	// skipped is the coordinator's remark if a share group has members or a position of its own.
 	skipped string
+	// repeats is set if the finished jobs of a share group did not fit into memory.
+	repeats bool
 }
 
 // commitOffsets commits the offsets for the new topic, and records the outcome for each group in the result.
@@ -57,6 +59,10 @@ func (j *job) commitOffsets(topicID wire.UUID, offsets []groupOffsets, mayCommit
 	}
 
 	for _, g := range all {
+		if g.repeats {
+			j.warn("Group %s may run finished jobs again, because the topic's share groups have too many to restore.", g.group)
+		}
+
 		switch {
 		case errors.Is(g.err, wire.UnknownMemberId):
 			j.warn("The offsets of group %s were not restored, because it has members. Stop them and repeat the restore.", g.group)
@@ -96,7 +102,7 @@ func (j *job) commitGroup(topicID wire.UUID, commit *groupCommit) error {
 	}
 
 	if commit.share {
-		return j.storeStarts(coordinator, commit)
+		return j.storeProgress(coordinator, topicID, commit)
 	}
 
 	current, err := j.fetchOffsets(coordinator, topicID, commit)

@@ -232,7 +232,9 @@ func (j *job) readOffsets() ([]groupOffsets, error) {
 		return nil, err
 	}
 
-	starts := shareReplay{j.original.ID, offsetSet{values: map[offsetKey]offsetValue{}, bytes: replay.committed.bytes}}
-	err = j.scanInternal(metadata.ShareStateTopic, func(_ int32, _ *batch.Header, raw []byte) error { return eachRecord(raw, starts.apply) })
-	return append(replay.finish(j.prepared), starts.byGroup(true)...), err
+	j.shares = newShareReplay(j.original.ID, replay.committed.bytes, maxShareRanges)
+	err = j.scanInternal(metadata.ShareStateTopic, func(_ int32, _ *batch.Header, raw []byte) error {
+		return eachRecord(raw, j.shares.apply)
+	})
+	return append(replay.finish(j.prepared), j.shares.byGroup(true)...), err
 }

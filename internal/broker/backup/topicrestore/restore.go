@@ -38,6 +38,7 @@ type job struct {
 	original *metadata.Topic      // in the backup
 	logs     []metadata.RemoteLog // of the original, by partition
 	prepared preparedCommits      // nil until it is needed
+	shares   *shareReplay         // nil unless the offsets have been read
 	result   adminapi.RestoredTopic
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/broker/controller"
 	"github.com/brolga-io/brolga/internal/broker/group"
+	"github.com/brolga-io/brolga/internal/broker/share"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
@@ -33,6 +34,8 @@ type Options struct {
 	Send func(broker int32, req wire.Request, resp wire.Message) error
 	// StoreStarts calls group.Coordinator.StoreMirrored on a broker, which may be this one. It must have a timeout.
 	StoreStarts func(broker int32, req group.MirroredOffsets) (skipped string, err error)
+	// StoreCompleted is share.Persister.StoreCompleted.
+	StoreCompleted func(share.Progress) error
 	// Config returns this broker's current configuration.
 	Config func() config.Effective
 	// Defaults returns the entries of config.MirroredDefaults that all brokers are known to share.
