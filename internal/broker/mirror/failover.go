@@ -35,6 +35,10 @@ func (m *Manager) Failover(_ context.Context, req adminapi.MirrorChange) (admina
 	maps.Copy(groups, recordedGroups(image, req.Name))
 	h := &handover{m: m, def: def, dryRun: req.DryRun, configsKnown: inv.Recorded}
 	h.run(&req, groups)
+	for i := range h.queues {
+		h.queues[i].withheld = "a failover has only the start offsets"
+	}
+	repeated := m.repeatedJobs(&req, h.queues)
 
 	stop := controller.MirrorStop{MirrorSelection: selectionOf(&req, names), Failover: true, Defaults: m.TopicDefaults()}
 	if err := m.awaitApplied(m.o.Controller.Stop(stop)); err != nil {
@@ -74,7 +78,7 @@ func (m *Manager) Failover(_ context.Context, req adminapi.MirrorChange) (admina
 	}
 
 	result.Warnings = slices.Concat(result.Warnings, adminapi.GrowthWarnings(result.Stopped), reports.omissionLosses(image, def, only),
-		uncopied, h.failed, h.warnings, inv.losses(), leftovers, keptDefaults(image, names, stop.Defaults))
+		uncopied, h.failed, h.warnings, repeated, inv.losses(), leftovers, keptDefaults(image, names, stop.Defaults))
 	return result, nil
 }
 

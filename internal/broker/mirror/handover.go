@@ -26,6 +26,8 @@ type handover struct {
 	// warnings describe where this cluster will differ from the source or loses its own configs, and failed what another attempt may still
 	// apply.
 	warnings, failed []issue
+	// queues are those whose start offsets run has tried to store.
+	queues []queue
 }
 
 // run hands over the copies that a change selects, with the groups that read them, that it names, or whose topics are unknown. It leaves
@@ -50,7 +52,6 @@ func (h *handover) run(req *adminapi.MirrorChange, groups groupStates) {
 		return
 	}
 
-	var starts []group.MirroredOffsets
 	for _, name := range sortedKeys(groups) {
 		g := groups[name]
 		if !h.def.MatchesGroup(name) || (!g.MovesWith(copies) && !slices.Contains(req.Groups, name)) {
@@ -60,16 +61,14 @@ func (h *handover) run(req *adminapi.MirrorChange, groups groupStates) {
 		configs = append(configs, h.configsOf(name, g)...)
 		for _, id := range sortedKeys(g.Starts) {
 			if g.Share && copies[id] != nil {
-				starts = append(starts, group.MirroredOffsets{
-					Group: name, Offsets: reports.startsOf(g, copies[id]), Share: true, Rewind: true, DryRun: h.dryRun,
-				})
+				h.queues = append(h.queues, reports.queueOf(name, g, copies[id]))
 			}
 		}
 	}
 
 	// The configs come first, so that a worker that is already waiting gets no job without them.
 	h.adoptConfigs(configs)
-	h.storeStarts(starts)
+	h.storeStarts()
 }
 
 // configsOf returns a group's configs, without a dead-letter topic that the connection file does not permit. It warns of that, and of the
@@ -124,16 +123,21 @@ func (h *handover) createDeadLetterTopic(topic string) string {
 	return fmt.Sprintf("its dead-letter topic %.300s was not copied, so it gets an empty one", topic)
 }
 
-// startsOf returns a share group's start offset for every partition of a topic, within the records that the leaders have.
-func (r *leaderReports) startsOf(g mirrorgroup.State, t *metadata.Topic) (offsets []group.MirroredOffset) {
+// queueOf returns a share group's start offset for every partition of a topic, within the records that the leaders have.
+func (r *leaderReports) queueOf(name string, g mirrorgroup.State, t *metadata.Topic) queue {
+	q := queue{group: name, topic: t}
 	for number := range t.Partitions() {
 		o := group.MirroredOffset{Topic: t.Name, Partition: number, Offset: g.Start(t.ID.String(), number)}
-		if local := r.partitions[metadata.PartitionID{TopicID: t.ID, Partition: number}]; local != nil {
+		local := r.partitions[metadata.PartitionID{TopicID: t.ID, Partition: number}]
+		if local != nil {
 			o.Offset, o.End = min(max(o.Offset, local.Start), local.HighWatermark), local.HighWatermark
 		}
-		offsets = append(offsets, o)
+		if local == nil || o.Offset < o.End {
+			q.unfinished = append(q.unfinished, number)
+		}
+		q.starts = append(q.starts, o)
 	}
-	return offsets
+	return q
 }
 
 // adoptConfigs sets the configs that have no value in this cluster or may overwrite it. It names each change that the latter make, and each
@@ -179,22 +183,23 @@ func notApplied(c controller.MirrorConfig, cause string) issue {
 	return issue{Group: c.Name, Reason: reason}
 }
 
-// storeStarts sends each request, which covers one topic, to its group's coordinator.
-func (h *handover) storeStarts(starts []group.MirroredOffsets) {
+// storeStarts sends the start offsets of each queue to its group's coordinator.
+func (h *handover) storeStarts() {
 	began := h.m.o.Sched.Now()
-	reasons := make([]string, len(starts))
-	errs := h.m.parallel(len(starts), func(i int) (err error) {
+	reasons := make([]string, len(h.queues))
+	errs := h.m.parallel(len(h.queues), func(i int) (err error) {
+		req := group.MirroredOffsets{Group: h.queues[i].group, Share: true, Rewind: true, DryRun: h.dryRun}
 		// In a standby, the coordinators' topics may only now be created and loaded.
 		for {
-			reasons[i], err = h.m.storeGroup(h.def.Name, starts[i], starts[i].Offsets)
+			reasons[i], err = h.m.storeGroup(h.def.Name, req, h.queues[i].starts)
 			if err == nil || h.m.o.Sched.Since(began) > metadataWait || !h.m.o.Sched.Sleep(h.m.ctx, pollInterval) {
 				return err
 			}
 		}
 	})
 
-	for i, req := range starts {
-		found := issue{Topic: req.Offsets[0].Topic, Group: req.Group, Reason: reasons[i]}
+	for i := range h.queues {
+		found := h.queues[i].issue(reasons[i])
 		if errs[i] != nil {
 			found.Reason = "failed to store its start offsets: " + textOf(errs[i]) + "; if it starts here without them, " + rewindAdvice
 			h.failed = append(h.failed, found)

@@ -25,6 +25,9 @@ const (
 	findCoordinatorVersion = 3
 	offsetFetchVersion     = 8 // the first with several groups
 
+	findShareCoordinatorVersion = 6 // the first with share partitions
+	shareSummaryVersion         = 1
+
 	oldestFetchVersion = 11
 )
 

@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/controller"
 	"github.com/brolga-io/brolga/internal/broker/group"
 	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/broker/share"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
@@ -77,6 +78,8 @@ type Options struct {
 	CreateCoordinatorTopic func(name string) error
 	// CreateDeadLetterTopic creates a topic with the configs that the broker gives to automatic dead-letter topics.
 	CreateDeadLetterTopic func(name string) error
+	// StoreCompleted is share.Persister.StoreCompleted.
+	StoreCompleted func(share.Progress) error
 	// Send calls Serve on another broker of this cluster.
 	Send    func(broker int32, q PeerRequest) (PeerResponse, error)
 	Sched   sched.Scheduler

@@ -36,6 +36,8 @@ type PeerRequest struct {
 	FollowStarts bool `json:"followStarts,omitempty"`
 	// LastWrites asks for PartitionReport.LastWriteMs, which reads the logs.
 	LastWrites bool `json:"lastWrites,omitempty"`
+	// StartTimes asks for PartitionReport.StartTimesMs. It reads the logs, but is not Slow, because a failover must not wait for it.
+	StartTimes bool `json:"startTimes,omitempty"`
 }
 
 // Slow reports whether the response may have to wait for the source or for a write.
@@ -89,6 +91,8 @@ type PartitionReport struct {
 	CaughtUpAge time.Duration `json:"caughtUpAge"`
 	// LastWriteMs is as in adminapi.PlannedTopic. Being a record's timestamp, it cannot be an age.
 	LastWriteMs int64 `json:"lastWriteMs,omitempty"`
+	// StartTimesMs has, for each recorded share group, the timestamp of the batch at its start offset. It is 0 if that is unknown.
+	StartTimesMs map[string]int64 `json:"startTimesMs,omitempty"`
 }
 
 // Serve handles a request from a broker of this cluster.
@@ -200,13 +204,18 @@ func (m *Manager) report(req *PeerRequest) (resp PeerResponse, _ error) {
 		}
 	}
 
+	var groups groupStates
+	if req.StartTimes {
+		groups = recordedGroups(image, req.Mirror)
+	}
+
 	for _, t := range selected {
 		for number, p := range t.Partitions() {
 			if p.Leader != m.o.BrokerID {
 				continue
 			}
 			id := metadata.PartitionID{TopicID: t.ID, Partition: number}
-			if r, err := m.reportPartition(image, id, req); err == nil { // the others count as having no leader
+			if r, err := m.reportPartition(image, id, req, groups); err == nil { // the others count as having no leader
 				resp.Partitions = append(resp.Partitions, r)
 			}
 		}
@@ -223,8 +232,10 @@ func (m *Manager) report(req *PeerRequest) (resp PeerResponse, _ error) {
 	return resp, nil
 }
 
-// reportPartition returns an error unless this broker leads the partition and can read its log.
-func (m *Manager) reportPartition(image *metadata.Image, id metadata.PartitionID, req *PeerRequest) (PartitionReport, error) {
+// reportPartition returns an error unless this broker leads the partition and can read its log. It reports the start times of groups.
+func (m *Manager) reportPartition(
+	image *metadata.Image, id metadata.PartitionID, req *PeerRequest, groups groupStates,
+) (PartitionReport, error) {
 	report := PartitionReport{TopicID: id.TopicID.String(), Partition: id.Partition, ContactAge: -1, CheckAge: -1, CaughtUpAge: -1}
 	local, epoch, err := m.leading(image, id)
 	if err != nil {
@@ -251,6 +262,13 @@ func (m *Manager) reportPartition(image *metadata.Image, id metadata.PartitionID
 		for _, b := range last {
 			h, _ := batch.ParseHeader(b)                // the log has parsed it
 			report.LastWriteMs = max(1, h.MaxTimestamp) // 0 would mean that there is no record
+		}
+	}
+
+	report.StartTimesMs = map[string]int64{}
+	for _, name := range groups.names(true) {
+		if g := groups[name]; g.Starts[report.TopicID] != nil {
+			report.StartTimesMs[name] = local.TimestampAt(max(g.Start(report.TopicID, id.Partition), report.Start))
 		}
 	}
 

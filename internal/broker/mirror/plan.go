@@ -43,8 +43,9 @@ func (p *promotion) plan(def *metadata.Mirror, result *commandResult) {
 	result.Warnings = slices.Concat(result.Warnings, reports.findings.SkippedGroups, reports.omissions(reports.image, def, p.only),
 		inventoryOf(def).Unmatched, keptDefaults(reports.image, p.names, p.m.TopicDefaults()))
 	if p.quiet != nil {
-		warnings, failed := p.handOver(def, snap, topics) // the promotion waits until they have reached the snapshot
-		result.Warnings = slices.Concat(result.Warnings, warnings, failed)
+		handed := p.handOver(def, snap, topics) // the promotion waits until they have reached the snapshot
+		warnings, failed := p.carryFinishedJobs(handed.queues, snap)
+		result.Warnings = slices.Concat(result.Warnings, handed.warnings, handed.failed, warnings, failed)
 	}
 }
 

@@ -142,7 +142,7 @@ func TestPromotionStoresTheOffsetsOfAnApplication(t *testing.T) {
 
 	const line = "brolga mirror promote m --topics u --group g --group moved --group queue"
 	s.dest.expectCommand(line+" --group typo --yes", nil, 1, "group typo: the source has no offsets")
-	s.dest.expectCommand(line+" --dry-run", nil, 0, "moved-queue, output-queue, queue.*delivered again.*Group queue also")
+	s.dest.expectCommand(line+" --dry-run", nil, 0, "moved-queue, output-queue, queue.*start offsets and finished jobs.*Group queue also")
 	s.dest.expectOffset("g", "t", 1)
 	s.dest.expectStart("queue", "t", -1)
 	s.dest.expectCommand(line+" --yes", nil, 0, "group moved-queue: .*the lower one wins.*group moved: the group has committed.*Promoted")

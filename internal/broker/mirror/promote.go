@@ -264,15 +264,22 @@ func (p *promotion) synchronize(def *metadata.Mirror, meta *sourceMetadata, copy
 	}
 
 	stored := p.store(snap, reached, true)
-	warnings, failed := p.handOver(def, snap, reached)
-	p.warnings = slices.Concat(p.warnings, stored.skipped, warnings)
-	if failed = append(stored.failed, failed...); len(failed) > 0 {
+	handed := p.handOver(def, snap, reached)
+	p.warnings = slices.Concat(p.warnings, stored.skipped, handed.warnings)
+	if failed := slices.Concat(stored.failed, handed.failed); len(failed) > 0 {
 		return failed
 	}
 
 	if obstacles, _ = p.syncGroups(false); len(obstacles) > 0 {
 		return obstacles
 	}
+
+	// This follows the last change of a start offset, which erases the finished jobs of its partition.
+	warnings, failed := p.carryFinishedJobs(handed.queues, snap)
+	if len(failed) > 0 {
+		return failed
+	}
+	p.warnings = append(p.warnings, warnings...)
 
 	if err := cmp.Or(p.recordSnapshot(snap, reached, false), p.copySchemaIDs(p.source)); err != nil {
 		return failedTo("record the final state", err)
@@ -288,7 +295,7 @@ func (p *promotion) synchronize(def *metadata.Mirror, meta *sourceMetadata, copy
 }
 
 // handOver runs a handover with the start offsets of a snapshot, and the configs that the source has now.
-func (p *promotion) handOver(def *metadata.Mirror, snap *snapshot, reached map[string]*metadata.Topic) (warnings, failed []issue) {
+func (p *promotion) handOver(def *metadata.Mirror, snap *snapshot, reached map[string]*metadata.Topic) *handover {
 	image := p.m.image.Load()
 	groups := recordedGroups(image, p.name)
 	groups.update(image, snap, reached)
@@ -296,7 +303,7 @@ func (p *promotion) handOver(def *metadata.Mirror, snap *snapshot, reached map[s
 	h := &handover{m: p.m, def: def, dryRun: p.request.DryRun}
 	h.readConfigs(p.source, groups)
 	h.run(&p.request, groups)
-	return h.warnings, h.failed
+	return h
 }
 
 // mismatch returns the reason why a topic that has reached the quiet snapshot is not known to equal its source, or "". It may lower

@@ -30,7 +30,7 @@ var reads = map[int16]int16{
 	wire.APIKeyDescribeGroups: 5, wire.APIKeyListGroups: 3, wire.APIKeyApiVersions: 3, wire.APIKeyDescribeConfigs: 2,
 	wire.APIKeySaslHandshake: 1, wire.APIKeySaslAuthenticate: 1, wire.APIKeyAdmin: -1, wire.APIKeyConsumerGroupDescribe: -1,
 	wire.APIKeyShareGroupDescribe: -1, wire.APIKeyStreamsGroupDescribe: -1, wire.APIKeyDescribeShareGroupOffsets: -1,
-	wire.APIKeyListConfigResources: -1,
+	wire.APIKeyListConfigResources: -1, wire.APIKeyReadShareGroupStateSummary: -1, wire.APIKeyReadShareGroupState: -1,
 }
 
 func newProxy(t *testing.T, target string) *proxy {
@@ -143,6 +143,9 @@ func (p *proxy) rewrite(request, response []byte) []byte {
 		}
 	case *wire.FindCoordinatorResponse:
 		r.Port = port
+		for i := range r.Coordinators {
+			r.Coordinators[i].Port = port
+		}
 	case *wire.ApiVersionsResponse:
 		for i, k := range r.ApiKeys {
 			if p.legacy {

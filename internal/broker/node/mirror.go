@@ -64,6 +64,7 @@ func (b *brokerPart) buildMirrors() {
 		TopicDefaults: func(image *metadata.Image) map[string]string {
 			return config.MirroredDefaults(b.effectiveIn(image).Lookup)
 		},
+		StoreCompleted:        b.sharePersister.StoreCompleted,
 		CreateDeadLetterTopic: func(name string) error { return deadLetters{b}.create(b.Image(), name, "") },
 		CreateCoordinatorTopic: func(name string) error { // as a side effect of the first lookup
 			req := &wire.FindCoordinatorRequest{CoordinatorKeys: []string{"mirror"}}

@@ -306,6 +306,23 @@ func (p *Partition) LastBatches(n, maxBytes int) (batches [][]byte, _ error) {
 	return batches, nil
 }
 
+// TimestampAt returns when the committed batch at or after an offset was produced, in Unix milliseconds. It does not wait for a download,
+// and returns 0 if it cannot read such a batch.
+func (p *Partition) TimestampAt(offset int64) int64 {
+	records, _, err := p.read(clientRead{offset: offset, end: p.HighWatermark(), minOne: true})
+	if err != nil {
+		return 0
+	}
+	defer records.Release()
+
+	raw, readErr := records.Bytes()
+	header, err := batch.ParseHeader(raw)
+	if readErr != nil || err != nil {
+		return 0
+	}
+	return max(0, min(header.BaseTimestamp, header.MaxTimestamp)) // compaction can replace the former with a later time
+}
+
 // batchBefore returns the last batch below the offset end, or nil. Logs can only be read forward, so it bisects a gap.
 func (p *Partition) batchBefore(end int64) (header batch.Header, last []byte, _ error) {
 	low, high := p.log.StartOffset(), end

@@ -264,3 +264,50 @@ func TestApplicationMovesFromKafka(t *testing.T) {
 		standby.in(t).expectApplication(app, "jobs")
 	})
 }
+
+func TestFinishedJobsStayFinishedAfterAPromotion(t *testing.T) {
+	t.Parallel()
+	for name, release := range map[string]harness.KafkaRelease{"brolga": "", "Kafka": harness.KafkaPinned} {
+		t.Run(name, func(t *testing.T) {
+			source := launch(t, newSource(t, release, applicationSettings(t)...))
+			source.create("jobs", 1)
+			check(t, source.client.ProduceSync(t.Context(), jobs(0, allJobs)...).FirstErr())
+			source.commit("audit", "jobs", 5)
+			source.setStart("workers", "jobs", 0)
+			unfinished := source.workExceptForKey("0")
+
+			c := standBy(t, source)
+			c.Mirror(t, 0, "promote old --yes")
+			next := jobs(allJobs, allJobs+1)
+			check(t, c.client.ProduceSync(t.Context(), next...).FirstErr())
+			c.expectJobs("jobs", append(unfinished, next...), false)
+		})
+	}
+}
+
+// workExceptForKey accepts the queued jobs, except for those of one key, which it returns.
+func (c *cluster) workExceptForKey(key string) (unfinished []*kgo.Record) {
+	c.t.Helper()
+	worker := c.Client(c.t, kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs"))
+	defer worker.Close()
+	ctx, cancel := context.WithTimeout(c.t.Context(), waittest.Timeout)
+	defer cancel()
+
+	for seen := map[int64]bool{}; len(seen) < allJobs; {
+		for _, r := range worker.PollFetches(ctx).Records() {
+			first := !seen[r.Offset]
+			seen[r.Offset] = true
+			if string(r.Key) != key {
+				r.Ack(kgo.AckAccept)
+				continue
+			}
+
+			r.Ack(kgo.AckRelease)
+			if first {
+				unfinished = append(unfinished, r)
+			}
+		}
+		check(c.t, ctx.Err(), worker.FlushAcks(ctx))
+	}
+	return unfinished
+}

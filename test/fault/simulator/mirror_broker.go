@@ -38,6 +38,7 @@ func (p *process) buildMirrors() {
 		Controller: controller.MirrorClient{StorageClient: p.storageClient()}, Send: p.sendToMirrors,
 		TopicDefaults:          func(*metadata.Image) map[string]string { return config.MirroredDefaults(p.static.Lookup) },
 		CreateCoordinatorTopic: func(string) error { return errLost }, // it exists before any mirror
+		StoreCompleted:         p.persister.StoreCompleted,
 		Sched:                  p.runtime.Scheduler, Log: p.traceLog(),
 	})
 	p.w.every(20*time.Millisecond, p, "wake", p.wakeFetches) // the mirror appends without a request

@@ -349,7 +349,8 @@ func (a *assessment) checkGroups() error {
 	a.groups = len(groups)
 	inParallel(groups, func(group kadm.ListedGroup) {
 		if isShareGroup(group) {
-			a.add(health.Warning, "share group "+group.Group, "Only its start offsets are copied, so later records may be delivered again.",
+			a.add(health.Warning, "share group "+group.Group,
+				"Its finished jobs may run again, unless it moves with a promotion and the mirror's user has CLUSTER_ACTION.",
 				"If it starts before its topics are promoted, first run brolga mirror sync-group NAME GROUP, or it skips its backlog.")
 			return
 		}

@@ -21,8 +21,6 @@ import (
 
 const failoverRisks = "A failover loses uncopied records, can repeat processing, and can commit a transaction in only some partitions."
 
-const shareRisk = "A share group gets only its start offsets, so later records may be delivered again."
-
 // change runs an operation, and repeats it if its broker fails or is replaced.
 func (t *tool) change(operation string, arguments any) (*adminapi.MirrorResult, error) {
 	conn := t.destination.conn

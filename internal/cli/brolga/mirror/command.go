@@ -126,7 +126,8 @@ func (t *tool) operatingCommands() []*cobra.Command {
 
 	syncGroup := t.command(t.syncGroup, native.Spec{
 		Use: "sync-group NAME GROUP", Short: "Copy the final offsets of a stopped group",
-		Long:    "Returns once the destination has the group's final offsets and its configs. Stop its consumers first.\n" + shareRisk,
+		Long: "Returns once the destination has the group's final offsets and its configs. Stop its consumers first.\n" +
+			"A share group gets only its start offsets, so later records may be delivered again.",
 		Example: "brolga mirror sync-group old billing",
 		Effect:  native.Changes,
 	})

@@ -80,7 +80,8 @@ func (t *tool) showPlan(mirror string, plan *adminapi.MirrorResult) error {
 	if !slices.ContainsFunc(plan.Plan, func(p adminapi.PlannedTopic) bool { return p.State == adminapi.MirrorMirroring }) {
 		return nil // no offsets will be stored
 	}
-	t.env.Outln(caveat, "Consumer groups get their final offsets, except where they have made progress here.", shareRisk)
+	t.env.Outln(caveat, "Consumer groups get their final offsets, except where they have made progress here.")
+	t.env.Outln("Share groups get their start offsets and finished jobs, except where a warning says otherwise.")
 	t.env.Outln("The topics and their groups get the source's deletion protection and group configs, except where a warning says otherwise.")
 	for _, name := range t.groups {
 		t.env.Outf("Group %s also gets its final offsets for the topics that stay mirrored.\n", name)
