@@ -57,7 +57,7 @@ func (b *brokerPart) queueProblems() []health.QueueProblem {
 	slices.SortFunc(all, health.QueueProblem.Compare)
 	// One problem stands for all partitions of a topic, so that they do not crowd out those of other groups.
 	all = slices.CompactFunc(all, func(x, y health.QueueProblem) bool {
-		x.At = y.At
+		x.At, x.UntilMs = y.At, y.UntilMs
 		return x == y
 	})
 	return all[:min(len(all), adminapi.MaxReplicaProblems)]
@@ -85,6 +85,12 @@ func (b *brokerPart) sharedRecordsConfig(id string) share.GroupConfig {
 		MaxBackoffMs:  number("share.retry.backoff.max.ms"),
 		DelayMs:       number("share.delivery.delay.ms"),
 		Ordered:       config.KeepsKeyOrder(configs),
+	}
+	if settings.Ordered {
+		settings.RetryMs = number(config.RetryDurationKey)
+	}
+	if !image.HasOwnFormats() {
+		settings.MaxRanges = share.MaxKafkaRanges
 	}
 
 	named, automatic := deadLetterSettings(image, effective, configs)

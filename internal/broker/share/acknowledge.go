@@ -53,6 +53,9 @@ func (r *records) acknowledge(owner *member, acks []ackRange, nowMs, renewedMs i
 			switch ack.kind {
 			case accept:
 				s.state, s.deadlineMs, s.unwritten = acknowledged, 0, true
+				if r.keys != nil {
+					r.keys.noteSuccess(s)
+				}
 			case release:
 				r.retry(s, nowMs, rules, released)
 			case reject:

@@ -14,6 +14,8 @@ type batchSpan struct {
 	timestamp int64
 	// count is the number of records, which compaction can reduce.
 	count int32
+	// end is the position after the batch in the claimed records.
+	end int
 }
 
 // acquireLimits limits the records that a member acquires in one fetch.
@@ -32,6 +34,7 @@ type acquireLimits struct {
 	// In an ordered group, lastHead is the last offset that may be acquired, and copiedBytes limits acquirer.copies.
 	lastHead    int64
 	copiedBytes int
+	retention   retention
 }
 
 // endsRange reports whether a range of acquired records has reached the batch size.

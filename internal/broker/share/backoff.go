@@ -20,14 +20,21 @@ func jitter(waitMs, seed int64) int64 {
 	return waitMs - int64((uint64(seed)*goldenRatio>>32)%uint64(waitMs/5+1))
 }
 
-// retry handles records that were released. They wait for the backoff, unless this was their last delivery.
+// retry handles records that were released. They wait for the backoff, unless this was their last delivery or their member has left.
 func (r *records) retry(s *offsetRange, nowMs int64, p policy, how ending) {
+	if r.keys != nil && p.retryMs > 0 {
+		if endMs, retried := r.keys.noteFailure(s, nowMs, p); retried {
+			r.retryOverdue(s, nowMs, endMs, p)
+			return
+		}
+	}
+
 	p.release(s)
 	switch {
 	case s.state != available:
 		s.ending = how
 		r.countIfDropped(s)
-	case p.backoffMs > 0:
+	case p.backoffMs > 0 && how != disconnected:
 		s.state = waiting
 		s.deadlineMs = nowMs + jitter(p.backoff(s.count), nowMs+s.first)
 		r.deadlineMs = min(r.deadlineMs, s.deadlineMs)
@@ -53,7 +60,11 @@ func (r *records) endWaits(nowMs int64) (ended bool) {
 func (r *records) shortenWaits(nowMs int64, p policy) {
 	for i := range r.ranges {
 		if s := &r.ranges[i]; s.state == waiting {
-			s.deadlineMs = min(s.deadlineMs, nowMs+p.backoff(s.count))
+			waitMs := p.backoff(s.count)
+			if s.count >= p.deliveries {
+				waitMs = max(waitMs, minOverdueWaitMs)
+			}
+			s.deadlineMs = min(s.deadlineMs, nowMs+waitMs)
 			r.deadlineMs = min(r.deadlineMs, s.deadlineMs)
 		}
 	}
@@ -64,10 +75,13 @@ const maxFinished = 1 << 30
 
 // window returns the number of offsets from the start offset on that may be delivered.
 //
-// In Kafka, completed records count until the start offset passes them. With a backoff or an order they do not, because a single waiting
-// record would otherwise stop a busy partition.
+// In Kafka, completed records count until the start offset passes them. With a backoff they do not, because a single waiting record would
+// otherwise stop a busy partition. With key order, keyIndex.window is the limit instead.
 func (r *records) window(c *GroupConfig) int64 {
-	if c.BackoffMs == 0 && r.keys == nil {
+	switch {
+	case r.keys != nil:
+		return maxFinished
+	case c.BackoffMs == 0:
 		return c.Locks
 	}
 	return c.Locks + min(r.completed(), maxFinished)

@@ -3,6 +3,7 @@ package share
 import (
 	"errors"
 	"io"
+	"math"
 
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -23,8 +24,10 @@ type claim struct {
 	end       int64                  // end of the readable offsets
 
 	// These are set only in an ordered group: heads for a delivery, and keys for reading keys.
-	heads headCount
+	heads headPlan
 	keys  *keyReader
+
+	unavailable bool // the claim has failed because the record at from cannot be read just now
 }
 
 // purpose is what a fetch claims a partition for.
@@ -38,6 +41,20 @@ const (
 // claim reads the batches that a member could acquire, or those whose keys are needed. ok is false if there are none or if another fetch
 // holds the claim. A returned error is reported to the member and does not close the partition.
 func (p *partition) claim(fetch *fetchState, maxBytes int, why purpose) (_ claim, ok bool, reason error) {
+	claimed, ok, reason := p.claimFrom(0, fetch, maxBytes, why)
+	if !claimed.unavailable {
+		return claimed, ok, reason
+	}
+
+	// A stuck key's record may have moved to the object store, which must not stop the others.
+	if later, ok, _ := p.claimFrom(max(claimed.from+1, p.source.Log().LocalStartOffset()), fetch, maxBytes, why); ok {
+		return later, true, nil
+	}
+	return claim{}, false, reason
+}
+
+// claimFrom implements claim. In an ordered group, it ignores the records before the offset lowest.
+func (p *partition) claimFrom(lowest int64, fetch *fetchState, maxBytes int, why purpose) (_ claim, ok bool, reason error) {
 	log := p.source.Log()
 	log.AwaitDescriptors()
 	epoch, start, end, err := p.source.Readable(fetch.config.CommittedOnly)
@@ -69,12 +86,12 @@ func (p *partition) claim(fetch *fetchState, maxBytes int, why purpose) (_ claim
 	p.noticeLocked()
 
 	// An ordered group can be below the log's start while a member holds a deleted record.
-	claimed, ok := p.planLocked(fetch.config, why)
+	claimed, ok := p.planLocked(fetch, why, lowest)
 	from := claimed.from
 	if from >= p.cache.next { // none of its records is available
 		p.cache.reset()
 	}
-	if !ok || from < start || from >= end || p.blockedLocked(from) {
+	if !ok || from < max(start, lowest) || from >= end || p.blockedLocked(from) {
 		return claim{}, false, nil
 	}
 
@@ -85,12 +102,15 @@ func (p *partition) claim(fetch *fetchState, maxBytes int, why purpose) (_ claim
 	p.mu.Lock()
 	if err != nil {
 		p.unclaimLocked(&fetch.waiter, false)
+		failed := claim{from: from, unavailable: p.orderedLocked()}
 		switch {
 		case errors.Is(err, wire.CorruptMessage), errors.Is(err, errRemoteStorage):
-			return claim{}, false, err // the members keep their locks
+			return failed, false, err // the members keep their locks
 		case p.orderedLocked() && from < log.StartOffset():
 			p.wakeLocked(nil) // the records have just been deleted, and closing would free the keys that members hold
-		case !errors.Is(err, errDownloading): // after a download, onLogChanged wakes a fetch
+		case errors.Is(err, errDownloading):
+			return failed, false, nil // after the download, onLogChanged wakes a fetch
+		default:
 			p.closeLocked(err)
 		}
 		return claim{}, false, nil
@@ -120,8 +140,8 @@ func (p *partition) claim(fetch *fetchState, maxBytes int, why purpose) (_ claim
 }
 
 // planLocked returns a claim without its records. ok is false if there is nothing to read for that purpose.
-func (p *partition) planLocked(c *GroupConfig, why purpose) (planned claim, ok bool) {
-	r := p.records
+func (p *partition) planLocked(fetch *fetchState, why purpose, lowest int64) (planned claim, ok bool) {
+	r, c := p.records, fetch.config
 	if r.keys == nil {
 		planned.from, ok = r.next(r.window(c))
 		return planned, ok && why == forDelivery
@@ -129,13 +149,18 @@ func (p *partition) planLocked(c *GroupConfig, why purpose) (planned claim, ok b
 
 	r.updateKeys()
 	if why == forKeys {
-		planned.keys = r.keys.newReader(c.Locks)
-		planned.from, ok = r.nextUnread(c.Locks, p.leader.nowMs())
-		return planned, ok
+		planned.keys, planned.from = r.keys.planRead(fetch, lowest)
+		return planned, planned.keys != nil && planned.from-r.start < maxFinished
 	}
-	planned.heads = r.keys.countHeads(c.Locks)
+
+	// A head that is not due must not keep its turn from the earlier ones.
+	span := offsetSpan{lowest, math.MaxInt64}
+	if b := p.delay.blocker; b != nil && p.remainingLocked(b) > 0 {
+		span.end = b.first
+	}
+	planned.heads = r.keys.planDelivery(c.Locks, span, fetch.records, p.sessions)
 	planned.from = planned.heads.first
-	return planned, planned.heads.available > 0
+	return planned, planned.heads.share > 0
 }
 
 // orderedLocked reports whether the partition is open and keeps each key in order.
@@ -179,7 +204,7 @@ func (p *partition) unclaimLocked(w *waiter, more bool) {
 // locatedBatch is a batch and its byte range within the claimed records.
 type locatedBatch struct {
 	batchSpan
-	from, to   int
+	from       int
 	compressed bool
 }
 
@@ -200,7 +225,7 @@ func (f *fetchState) take(claimed *claim) bool {
 		stoppedEarly bool    // at a batch that had no available records
 		smallPart    = 0.25  // the largest part of those offsets for which a group without key order gets sparse batches
 	)
-	ordered := claimed.heads.available > 0 // the setting as of the claim, which an ordered group gets only if a head is available
+	ordered := claimed.heads.share > 0 // the setting as of the claim, which an ordered group gets only if a head is available
 	round := f.records
 	if ordered {
 		round = max(round, minOrderedRound)
@@ -226,7 +251,9 @@ func (f *fetchState) take(claimed *claim) bool {
 				records: f.records, strict: f.strict, batchSize: f.batchSize, deadlineMs: deadlineMs,
 			}, f.config.policy())
 			if ordered {
-				acquisition.limits.share(claimed.heads, p.sessions, f.bytes)
+				limits := &acquisition.limits
+				limits.records, limits.strict, limits.lastHead = min(f.records, claimed.heads.share), true, claimed.heads.last
+				limits.copiedBytes, limits.retention = min(f.bytes, maxSparseBytes), p.retentionOf(claimed)
 			}
 		}
 		acquisition.limits.locks = p.records.window(f.config)
@@ -242,13 +269,13 @@ func (f *fetchState) take(claimed *claim) bool {
 			}
 			switch taken := acquisition.batch(span.batchSpan); {
 			case taken && from < 0:
-				from, to = span.from, span.to
+				from, to = span.from, span.end
 				first, last = span.first, span.last
 				if span.compressed { // its records would have to be decompressed and compressed again
 					smallPart = 1.0 / 16
 				}
 			case taken:
-				to, last = span.to, span.last
+				to, last = span.end, span.last
 			case from >= 0 && !span.skipped && !span.marker && acquisition.copies == nil:
 				done, stoppedEarly = true, true // do not send batches that other members have acquired
 			}
@@ -311,7 +338,9 @@ func (r *headerReader) read(records int64) (spans []locatedBatch, err error) {
 			return nil, err
 		}
 
-		spans = append(spans, locatedBatch{batchSpan: r.spanOf(&header), from: r.at, to: end, compressed: header.Codec() != batch.None})
+		span := locatedBatch{batchSpan: r.spanOf(&header), from: r.at, compressed: header.Codec() != batch.None}
+		span.end = end
+		spans = append(spans, span)
 		n += int64(header.LastOffsetDelta) + 1
 		r.at = end
 	}

@@ -17,12 +17,15 @@
 //	                  claim.go         batches are read, and acquire.go locks their available records
 //	                  delay.go         acquisition stops at the first batch that is not due
 //	                  order.go         with key order, only the first incomplete record of each key is acquired
+//	                  backlog.go       the other records of that key are kept as bare offsets
+//	                  turns.go         keys take turns
 //	                  sparse.go        batches are reduced to a few acquired records, with copies from the keys or record_cache.go
 //	                  confirm.go       the response is sent once a write has shown that this broker is still the leader
 //	ShareAcknowledge  results.go       acknowledge.go applies the member's acknowledgements
 //	                  writer.go        the response is sent once the coordinator has stored them
 //	lock timeout      partition.go     the record becomes available again
 //	release           backoff.go       the record waits for the group's retry backoff, if any
+//	                  overdue.go       with key order, a record is retried beyond its attempts
 //	reject or limit   dead_letters.go  the record is complete once its letter (dead_letter_batch.go) is stored
 //	retention         deleted.go       incomplete records that are no longer in the log count as dropped
 //	no member         resume.go        the coordinator reminds a new leader of the letters that are left
@@ -36,6 +39,7 @@
 //   - An offset is skipped only if it was accepted or archived, or has no deliverable record. A record is never
 //     redelivered after its acceptance was confirmed to the member.
 //   - With key order, a record is delivered only once all earlier records with its key are stored as complete.
+//   - No write covers a blocked record that is incomplete, and the start offset never passes one.
 //   - Waits are never persisted. A partition without sessions stays open while it would otherwise forget one.
 //   - A new session never continues the state of a deleted group, and the leader discards that state within a minute (verify.go).
 //   - There is no polling: any event that makes records available wakes the first waiting fetch.

@@ -3,6 +3,7 @@ package share
 import (
 	"errors"
 	"fmt"
+	"math"
 )
 
 // checkInvariants returns the first rule of doc.go that the partition's state breaks. It runs whenever the mutex is released, except in a
@@ -45,32 +46,58 @@ func (s *partitionState) checkInvariants(previous *partitionState) error {
 	return nil
 }
 
-// checkKeyOrder verifies that the index has every incomplete record whose key was read, and that only the first of each key can be or
-// has been acquired. A record that was acquired before its entry was last updated may predate the setting.
+// checkKeyOrder verifies that each incomplete record whose key was read is a head or follows one, and that no blocked record can be
+// delivered or lost.
 func (r *records) checkKeyOrder() error {
-	if r.keys == nil {
+	index := r.keys
+	if index == nil {
 		return nil
 	}
 
-	seen := map[uint64]bool{}
-	next := r.start // all incomplete records before it have an entry
-	for _, e := range r.keys.entries {
-		i := r.find(e.offset)
-		inFlight := e.offset >= r.start && i < len(r.ranges)
-		justAcquired := inFlight && e.state == available && r.ranges[i].state == acquired
-		hasPredecessor := e.hasKey && seen[e.key]
-		if hasPredecessor && (!e.blocked || justAcquired) {
-			return fmt.Errorf("offset %d overtakes an earlier record with its key", e.offset)
+	var blocked, runs, overdue int
+	for _, e := range index.entries {
+		if e.overdue {
+			overdue++
 		}
-		seen[e.key] = seen[e.key] || e.hasKey
-
-		if e.offset <= r.firstIncomplete(next) {
-			next = max(next, e.offset+1)
+		if !e.hasKey {
+			continue
 		}
+		if index.backlogs[e.key] != e.backlog {
+			return fmt.Errorf("offset %d is not the only head of its key", e.offset)
+		}
+		if err := r.checkBacklog(&e); err != nil {
+			return err
+		}
+		blocked, runs = blocked+e.blocks(), runs+countRuns(e.backlog.offsets)
+	}
+	if blocked != index.blocked.records || runs != index.blocked.runs || overdue != index.overdue {
+		return errors.New("the totals of the keys are wrong")
 	}
 
-	if missing := r.firstIncomplete(next); missing < r.keys.next {
-		return fmt.Errorf("offset %d is incomplete, but blocks nothing", missing)
+	for offset := r.firstIncomplete(0); offset < index.next; offset = r.firstIncomplete(offset + 1) {
+		if _, isHead := findEntry(index.entries, offset); !isHead && !index.blocked.shown[offset] {
+			return fmt.Errorf("offset %d is incomplete, but blocks nothing", offset)
+		}
+	}
+	return nil
+}
+
+// checkBacklog verifies the records that a head blocks.
+func (r *records) checkBacklog(head *keyEntry) error {
+	previous := head.offset
+	for _, offset := range head.backlog.offsets {
+		switch i := r.find(offset); {
+		case offset <= previous:
+			return fmt.Errorf("offset %d is out of order", offset)
+		case r.keys.blocked.shown[offset]:
+		case offset < r.start:
+			return fmt.Errorf("the start offset has passed the blocked offset %d", offset)
+		case i == len(r.ranges) || !r.ranges[i].state.terminal():
+			return fmt.Errorf("offset %d could overtake an earlier record with its key", offset)
+		case r.ranges[i].unwritten || r.ranges[i].count != math.MaxInt16:
+			return fmt.Errorf("a write would cover the blocked offset %d", offset)
+		}
+		previous = offset
 	}
 	return nil
 }

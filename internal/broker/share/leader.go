@@ -1,6 +1,7 @@
 package share
 
 import (
+	"cmp"
 	"log/slog"
 	"maps"
 	"slices"
@@ -78,10 +79,21 @@ type GroupConfig struct {
 	DelayMs int64
 	// Ordered delivers a record only after the earlier ones with its key are complete (share.delivery.order=key).
 	Ordered bool
+	// RetryMs is how long, with Ordered, a failing key's records are retried beyond Deliveries (share.retry.duration.ms).
+	RetryMs int64
+	// MaxRanges limits the stored ranges of an ordered partition, or is 0. See MaxKafkaRanges.
+	MaxRanges int
+
+	maxBlocked int // replaces the constant in tests
 }
 
+// blockedLimit returns the number of blocked records that a partition passes.
+func (c *GroupConfig) blockedLimit() int { return cmp.Or(c.maxBlocked, maxBlocked) }
+
 func (c *GroupConfig) policy() policy {
-	return policy{deliveries: c.Deliveries, deadLetters: c.DeadLetters, backoffMs: c.BackoffMs, maxBackoffMs: c.MaxBackoffMs}
+	return policy{
+		deliveries: c.Deliveries, deadLetters: c.DeadLetters, backoffMs: c.BackoffMs, maxBackoffMs: c.MaxBackoffMs, retryMs: c.RetryMs,
+	}
 }
 
 // LeaderOptions configures a Leader.

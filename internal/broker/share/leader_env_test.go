@@ -297,6 +297,7 @@ type fakeSource struct {
 	log         *commitlog.Log
 	failedReads atomic.Int32
 	deletedTo   atomic.Int64
+	remoteTo    atomic.Int64 // the records below it are in an object store that is down
 
 	mu    sync.Mutex
 	epoch int32
@@ -337,6 +338,9 @@ func (s *fakeSource) Read(offset int64, maxBytes int, end int64, committedOnly b
 	s.mu.Unlock()
 	if before != nil {
 		before()
+	}
+	if offset < s.remoteTo.Load() {
+		err = errRemoteStorage
 	}
 	if err != nil {
 		return Records{}, nil, err

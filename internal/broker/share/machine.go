@@ -161,7 +161,7 @@ func (m *machine) read(op *shard.Operation, key stateKey, it *item) item {
 		return *failure
 	}
 
-	found := item{stateEpoch: current.stateEpoch, start: current.start, batches: slices.Clone(current.batches)}
+	found := item{stateEpoch: current.stateEpoch, start: current.start, batches: current.merged()}
 	if it.leaderEpoch > current.leaderEpoch {
 		op.Append(m.change(op, key, current, &item{leaderEpoch: it.leaderEpoch, start: current.start, complete: current.complete}))
 	}
@@ -194,7 +194,7 @@ func (m *machine) write(op *shard.Operation, key stateKey, it *item) item {
 	return item{}
 }
 
-// change returns the record for a state change: an update or, after UpdatesPerSnapshot updates, a snapshot.
+// change returns the record for a state change: an update or, after at least UpdatesPerSnapshot updates, a snapshot.
 func (m *machine) change(op *shard.Operation, key stateKey, current *partitionState, it *item) shard.Record {
 	complete := it.complete
 	switch {
@@ -206,18 +206,16 @@ func (m *machine) change(op *shard.Operation, key stateKey, current *partitionSt
 
 	next := partitionState{
 		snapshotEpoch: current.snapshotEpoch, stateEpoch: current.stateEpoch, leaderEpoch: it.leaderEpoch,
-		start: max(it.start, current.start), complete: complete,
+		start: max(it.start, current.start), complete: complete, pending: it.batches,
 		createdMs: op.NowMs, writtenMs: op.NowMs,
 	}
 	invariant.Check(func() error { return next.checkInvariants(current) })
 
-	if current.updates < m.opts.Config.UpdatesPerSnapshot {
-		next.addBatches(it.batches)
+	if current.updates < max(m.opts.Config.UpdatesPerSnapshot, len(current.batches)/batchesPerUpdate) {
 		return next.update(key)
 	}
 
-	next.batches = slices.Clone(current.batches)
-	next.addBatches(it.batches)
+	next.batches, next.pending = current.batches, slices.Concat(current.pending, it.batches)
 	next.snapshotEpoch++
 	return next.snapshot(key)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"hash/maphash"
 	"slices"
+	"sort"
 	"sync/atomic"
 
 	"github.com/brolga-io/brolga/internal/broker/memory"
@@ -16,18 +17,25 @@ import (
 
 // keyIndex has the keys of a share partition's incomplete records. It is not persisted: a new leader reads the keys again.
 type keyIndex struct {
-	// entries has each incomplete record from the start offset up to next, in offset order. A held record keeps its entry even if next
-	// moves back, because compaction may have removed its key from the log. updateKeys removes all other entries.
-	entries []keyEntry
-	next    int64 // the first offset whose key has not been read
-	seed    maphash.Seed
-	copied  int // bytes in the copies of all entries
+	// entries has the heads before next, in offset order. Each other incomplete record before next is in the backlog of its head.
+	entries  []keyEntry
+	backlogs map[uint64]*backlog // by key; it may be empty
+	blocked  blockedTotals
+	next     int64 // the first offset whose key has not been read
+	seed     maphash.Seed
+
+	copied int // bytes in the copies of all entries
 	// nodeCopied is Leader.copiedBytes, which includes copied.
 	nodeCopied *atomic.Int64
-	// heads is the scratch space of link.
-	heads map[uint64]*keyEntry
-	// changed has the keyBit of each entry that was added or removed since the last call of link.
-	changed uint64
+
+	// lastTurn is the highest keyEntry.turn so far, and roundEnd the highest in the current round; see turns.go.
+	lastTurn, roundEnd uint64
+	// deliveredEnd is the offset after the last record that may have been delivered.
+	deliveredEnd int64
+
+	overdue   int    // the number of overdue heads
+	successes uint64 // changes whenever a record is accepted
+
 	// unreadable is the last batch whose keys could not be read, or nil. Reading it is tried again at retryMs.
 	unreadable *batchSpan
 	retryMs    int64
@@ -44,49 +52,79 @@ type keyEntry struct {
 	header  uint64
 	account *memory.Account // is charged for the entry; nil for the first minKeys when memory is short
 
-	batchCount int32 // the number of records that its batch had
-	blocks     int32 // for a head, the number of its successors
-	state      state // as of the last call of updateKeys
+	headState
+	batchCount int32 // the number of records that its batch had, or unread
 	hasKey     bool  // a record without a key is a head that blocks nothing
-	blocked    bool
 }
 
-// keyEntryBytes is the memory of a keyEntry without its copy. It includes spare capacity, keyIndex.heads and the record's offsetRange.
+// unread is the batchCount of a stale head, which must be read from the log again before it can be acquired.
+const unread = -1
+
+// headState is the part of a keyEntry that only a head has.
+type headState struct {
+	backlog *backlog // nil without a key
+	turn    uint64   // orders the heads by when they became available; 0 if it is not
+	state   state    // as of the last call of updateKeys
+	overdue bool     // see overdue.go
+}
+
+// keyEntryBytes is the memory of a keyEntry without its copy. It includes spare capacity, and a head's offsetRange.
 const keyEntryBytes = 192
 
 // size returns the bytes that the entry is charged.
 func (e *keyEntry) size() int64 { return int64(keyEntryBytes + len(e.copy)) }
 
-// keyBit sorts the keys into 64 classes, so that link can skip most entries without looking them up.
-func (e *keyEntry) keyBit() uint64 { return 1 << (e.key % 64) }
+// blocks returns the number of a head's successors.
+func (e *keyEntry) blocks() int {
+	if e.backlog == nil {
+		return 0
+	}
+	return len(e.backlog.offsets)
+}
 
 // setOrdered creates or discards the index. A new one is empty, so nothing is delivered before the keys from the start offset on are read.
 func (r *records) setOrdered(ordered bool, nodeCopied *atomic.Int64) {
 	switch {
 	case ordered && r.keys == nil:
-		r.keys = &keyIndex{seed: maphash.MakeSeed(), nodeCopied: nodeCopied}
-	case !ordered && r.keys != nil:
-		for i := range r.keys.entries {
-			r.keys.forget(&r.keys.entries[i])
+		r.keys = &keyIndex{
+			backlogs: map[uint64]*backlog{}, seed: maphash.MakeSeed(), nodeCopied: nodeCopied, deliveredEnd: r.end,
+			blocked: blockedTotals{shown: map[int64]bool{}, charged: map[*memory.Account]int64{}},
 		}
+	case !ordered && r.keys != nil:
+		r.revealAll()
+		r.keys.forgetAll()
 		r.keys = nil
 	}
 }
 
-// find returns the position of the entry for an offset, or the position where it belongs.
-func (x *keyIndex) find(offset int64) (i int, found bool) {
-	return slices.BinarySearchFunc(x.entries, offset, func(e keyEntry, offset int64) int { return cmp.Compare(e.offset, offset) })
+// forgetAll releases the memory of an index that is about to be discarded.
+func (x *keyIndex) forgetAll() {
+	for i := range x.entries {
+		x.forget(&x.entries[i])
+		x.dropAhead(x.entries[i].backlog)
+	}
+	x.blocked.release(x.blocked.records)
 }
 
-// put adds an entry, or replaces the one that a held record has kept.
+// findEntry returns the position of the entry for an offset, or the position where it belongs.
+func findEntry(entries []keyEntry, offset int64) (i int, found bool) {
+	i = sort.Search(len(entries), func(i int) bool { return entries[i].offset >= offset })
+	return i, i < len(entries) && entries[i].offset == offset
+}
+
+// put adds an entry, or replaces the one with its offset.
 func (x *keyIndex) put(e keyEntry) {
-	if i, found := x.find(e.offset); found {
+	if i, found := findEntry(x.entries, e.offset); found {
 		x.forget(&x.entries[i])
 		x.entries[i] = e
 	} else {
 		x.entries = slices.Insert(x.entries, i, e)
 	}
-	x.changed |= e.keyBit()
+	x.count(&e)
+}
+
+// count adds the copy of a new entry to the totals.
+func (x *keyIndex) count(e *keyEntry) {
 	x.copied += len(e.copy)
 	x.nodeCopied.Add(int64(len(e.copy)))
 }
@@ -94,17 +132,23 @@ func (x *keyIndex) put(e keyEntry) {
 // forget releases the memory of an entry that is about to be removed.
 func (x *keyIndex) forget(e *keyEntry) {
 	e.account.Release(e.size())
-	x.changed |= e.keyBit()
 	x.copied -= len(e.copy)
 	x.nodeCopied.Add(-int64(len(e.copy)))
 }
 
-// updateKeys removes the complete records from the index, which unblocks their successors, and those that must be read again. It notes
-// the state of the others.
+// updateKeys replaces the complete heads with their successors, and notes the state of the others.
 func (r *records) updateKeys() {
-	index, ranges := r.keys, r.ranges
-	index.next = r.firstIncomplete(index.next)
+	// A successor may be complete too, if it was delivered before the group had an order.
+	for successors := r.removeCompleteHeads(); len(successors) > 0; successors = r.removeCompleteHeads() {
+		r.promote(successors)
+	}
+	r.keys.next = r.firstIncomplete(r.keys.next)
+}
 
+// removeCompleteHeads returns the complete heads that have successors. It notes the state of the remaining heads, and gives a turn to those
+// that have become available.
+func (r *records) removeCompleteHeads() (freed []keyEntry) {
+	index, ranges := r.keys, r.ranges
 	kept := index.entries[:0]
 	for i := range index.entries {
 		e := &index.entries[i]
@@ -116,50 +160,64 @@ func (r *records) updateKeys() {
 			e.state = ranges[0].state
 		}
 
-		complete := e.offset < r.start || e.state.terminal()
-		held := e.state == acquired || e.state == archiving
-		switch {
-		case complete || (e.offset >= index.next && !held):
-			index.forget(e)
-		case len(kept) == i: // it is already in its place
-			kept = kept[:i+1]
-		default:
-			kept = append(kept, *e)
+		if e.offset < r.start || e.state.terminal() {
+			if index.retire(e) {
+				freed = append(freed, *e)
+			}
+			continue
 		}
-	}
-	if len(kept) == len(index.entries) {
-		return
+
+		if e.state == available && e.turn == 0 {
+			index.lastTurn++
+			e.turn = index.lastTurn
+		}
+		if kept = kept[:len(kept)+1]; len(kept) <= i { // otherwise it is already in its place
+			kept[len(kept)-1] = *e
+		}
 	}
 
 	clear(index.entries[len(kept):])
 	index.entries = kept
-	if len(kept) < cap(kept)/4 { // only the remaining entries are charged
-		index.entries, index.heads = slices.Clone(kept), nil
+	if len(kept)+len(freed) < cap(kept)/4 { // only the remaining entries are charged
+		index.entries = slices.Clone(kept)
 	}
-	index.link()
+	return freed
 }
 
-// link determines which entries are heads, for the keys that have changed.
-func (x *keyIndex) link() {
-	if x.heads == nil {
-		x.heads = map[uint64]*keyEntry{}
+// retire forgets a complete head, and its key too unless it has a successor.
+func (x *keyIndex) retire(e *keyEntry) (hasSuccessor bool) {
+	x.forget(e)
+	if e.overdue {
+		x.overdue--
 	}
-	defer clear(x.heads)
+	if e.backlog != nil && e.blocks() == 0 {
+		delete(x.backlogs, e.key)
+	}
+	return e.blocks() > 0
+}
 
-	for i := range x.entries {
-		e := &x.entries[i]
-		if x.changed&e.keyBit() == 0 {
-			continue
-		}
-		head := x.heads[e.key]
-		e.blocks, e.blocked = 0, e.hasKey && head != nil
-		if e.blocked {
-			head.blocks++
-		} else if e.hasKey {
-			x.heads[e.key] = e
+// promote adds the successors of complete heads to the index. It overwrites heads.
+func (r *records) promote(heads []keyEntry) {
+	index := r.keys
+	var hidden []int64
+	for i := range heads {
+		var wasHidden bool
+		if heads[i], wasHidden = index.shift(heads[i].key, heads[i].backlog); wasHidden {
+			hidden = append(hidden, heads[i].offset)
 		}
 	}
-	x.changed = 0
+	slices.Sort(hidden)
+	r.reveal(hidden)
+
+	// The two sorted lists are merged from the back, which moves each entry once.
+	slices.SortFunc(heads, func(a, b keyEntry) int { return cmp.Compare(a.offset, b.offset) })
+	end := len(index.entries)
+	index.entries = append(index.entries, heads...)
+	for i, head := range slices.Backward(heads) {
+		at, _ := findEntry(index.entries[:end], head.offset)
+		copy(index.entries[at+i+1:], index.entries[at:end])
+		index.entries[at+i], end = head, at
+	}
 }
 
 // firstIncomplete returns the first offset at or after from that is not complete.
@@ -182,122 +240,76 @@ func (r *records) skip(first, last int64) {
 	})
 }
 
-// nextUnread returns the offset from which to read keys. ok is false if the index covers the window, or if reading would be in vain.
-func (r *records) nextUnread(locks, nowMs int64) (offset int64, ok bool) {
-	index := r.keys
-	covered := int64(len(index.entries)) >= locks || index.next-r.start >= maxFinished
-	return index.next, !covered && (!index.stopped() || nowMs >= index.retryMs)
+// window returns the heads that may be delivered. Blocked records do not count toward it, and neither do up to maxOverdue overdue ones.
+func (x *keyIndex) window(locks int64) []keyEntry {
+	return x.entries[:min(len(x.entries), x.windowSize(locks))]
+}
+
+func (x *keyIndex) windowSize(locks int64) int { return int(locks) + min(x.overdue, maxOverdue) }
+
+// room returns the number of records whose keys may be read next, which is 0 if a limit has been reached. It allows for twice the window.
+// Otherwise, a large batch would be decoded again whenever the window advances by a record.
+func (x *keyIndex) room(c *GroupConfig) int {
+	locks := int(c.Locks)
+	free := x.windowSize(c.Locks) - len(x.entries)
+	if free <= 0 || x.blocked.records > c.blockedLimit() {
+		return 0
+	}
+	if c.MaxRanges == 0 {
+		return free + locks
+	}
+
+	// A head may have a stored range of its own, and another after it. Waiting for some room avoids a read for each completed record.
+	if room := (c.MaxRanges-1-x.blocked.runs)/2 - len(x.entries); room >= min(locks, c.MaxRanges/100) {
+		return min(room, free+locks)
+	}
+	return 0
 }
 
 // stopped reports whether the next key is in a batch that could not be read.
 func (x *keyIndex) stopped() bool { return x.unreadable != nil && x.next <= x.unreadable.last }
 
-// addKeys adds the records that were found from keyIndex.next up to end, and archives the offsets without one. It releases the entries that
-// it does not keep.
+// addKeys adds the records that were found from keyIndex.next up to end, and archives the offsets without one. Each entry has been charged its
+// size and blockedBytes, and addKeys releases what it does not need.
 func (r *records) addKeys(found []keyEntry, end int64) {
 	index := r.keys
 	gapStart := index.next
+	var blocked []int64
 	for _, e := range found {
 		r.passGap(gapStart, e.offset)
 		gapStart = e.offset + 1
 
-		if e.offset != index.next {
-			e.account.Release(e.size()) // the record is complete, or follows one whose key is unknown
+		if index.next = r.firstIncomplete(index.next); e.offset != index.next {
+			e.account.Release(e.size() + blockedBytes) // the record is complete, or follows one whose key is unknown
 			continue
 		}
-		index.put(e)
 		index.next++
+
+		if b := index.backlogs[e.key]; b != nil && e.hasKey {
+			if r.block(b, e) {
+				blocked = append(blocked, e.offset)
+			}
+			continue
+		}
+		e.account.Release(blockedBytes)
+		if e.hasKey {
+			e.backlog = new(backlog)
+			index.backlogs[e.key] = e.backlog
+		}
+		index.put(e)
 	}
 	r.passGap(gapStart, end)
 
+	r.hide(blocked)
 	r.compact()
-	index.link()
 	r.updateKeys()
 }
 
 // passGap archives the offsets in [first, end), which have no record, and advances keyIndex.next over them. A held record stays in its gap.
-// If it has an entry, it blocks only its successors. Otherwise its key could be any, so the index ends there for now.
+// Its key could be any, so the index ends there for now.
 func (r *records) passGap(first, end int64) {
-	if first >= end {
-		return
+	if first < end {
+		r.skip(first, end-1)
+		r.keys.next = r.firstIncomplete(r.keys.next)
 	}
-	r.skip(first, end-1)
-
-	for index := r.keys; ; index.next++ {
-		index.next = r.firstIncomplete(index.next)
-		if _, known := index.find(index.next); !known || index.next >= end {
-			return
-		}
-	}
-}
-
-// headCount describes the heads in the window.
-type headCount struct {
-	available, acquired int64
-	first, last         int64 // the offsets of the first and the last available head
-}
-
-// countHeads describes the heads among the first locks incomplete records, which are the window of an ordered group.
-func (x *keyIndex) countHeads(locks int64) (heads headCount) {
-	for i := range min(int64(len(x.entries)), locks) {
-		switch e := &x.entries[i]; {
-		case e.blocked:
-		case e.state == acquired:
-			heads.acquired++
-		case e.state == available:
-			if heads.available == 0 {
-				heads.first = e.offset
-			}
-			heads.available++
-			heads.last = e.offset
-		}
-	}
-	return heads
-}
-
-// share limits a fetch to its member's share of the keys, whatever its acquire mode. Otherwise, one member could take them all. maxBytes
-// is the room in the response.
-func (l *acquireLimits) share(heads headCount, sessions, maxBytes int) {
-	l.records = min(l.records, max((heads.available+heads.acquired)/int64(sessions), 1))
-	l.strict, l.lastHead, l.copiedBytes = true, heads.last, min(maxBytes, maxSparseBytes)
-}
-
-// takeHeads acquires the available heads in a batch.
-func (a *acquirer) takeHeads(span batchSpan) {
-	r, entries := a.records, a.records.keys.entries
-	from, _ := r.keys.find(max(span.first, r.start))
-
-	for _, e := range entries[from:] {
-		if a.full || e.offset > min(span.last, a.limits.lastHead) {
-			break
-		}
-		r.extend(e.offset + 1)
-		s := &r.ranges[r.find(e.offset)]
-		if e.blocked || s.state != available {
-			continue
-		}
-
-		// Compaction may have removed this record. librdkafka never acknowledges a response without any of its acquired records, so the
-		// key would wait for the lock to expire, once for each attempt. The keys are read again from here.
-		if e.batchCount != span.count {
-			r.keys.next, r.keys.unreadable = e.offset, nil
-			a.full = true
-			break
-		}
-
-		// The first record decides whether the member gets copies. If so, a record without one is left to the next fetch.
-		allowed, reduced := a.allowance(s)
-		fitsCopies := len(e.copy) > 0 && a.copiedBytes+len(e.copy) <= a.limits.copiedBytes
-		if allowed <= 0 || (a.copies != nil && !fitsCopies) {
-			a.full = true
-			break
-		}
-		if fitsCopies && int64(len(a.copies)) == a.taken {
-			a.addCopy(e)
-		}
-
-		a.take(e.offset, e.offset, false)
-		a.full = reduced || allowed == 1 // a throttled redelivery goes alone, and this record may have used up the allowance
-	}
-	a.full = a.full || span.last >= a.limits.lastHead
 }

@@ -36,10 +36,13 @@ func TestRandomHistoriesKeepTheOrderAndSkipNothing(t *testing.T) {
 			withOrder(t, func(w *leaderEnv) {
 				m := &orderModel{leaderEnv: w, rng: rand.New(rand.NewPCG(seed, 0)), keys: map[int64]byte{}, delivered: map[int64]bool{}}
 				w.c.Locks, w.c.BackoffMs, w.c.DeadLetters = 2+m.rng.Int64N(20), m.rng.Int64N(2)*1000, true
+				w.c.RetryMs, w.c.Deliveries = m.rng.Int64N(2)*60_000, int16(2+m.rng.IntN(3))
+				w.c.maxBlocked, w.c.MaxRanges = 2+m.rng.IntN(40), m.rng.IntN(2)*(10+m.rng.IntN(40))
 				m.join()
 				for range 150 {
 					m.step()
 					synctest.Wait()
+					m.checkStored()
 				}
 				m.drain()
 			})
@@ -65,7 +68,9 @@ func (m *orderModel) step() {
 	case n < 93:
 		m.restart()
 		m.join()
-	case n < 96:
+	case n < 94:
+		m.forgetCopies()
+	case n < 97:
 		m.configure(func(c *GroupConfig) { c.CommittedOnly = !c.CommittedOnly })
 	default:
 		m.setOrdered(false)
@@ -140,6 +145,35 @@ func (m *orderModel) check(offset int64) {
 		if time.Now().Before(m.held[earlier].until) {
 			m.t.Fatalf("%d was delivered while %d is held", offset, earlier)
 		}
+	}
+}
+
+// checkStored verifies that the coordinator has no undelivered record as complete, and that its count of each is below the limit.
+func (m *orderModel) checkStored() {
+	m.states.mu.Lock()
+	defer m.states.mu.Unlock()
+	for offset := range m.keys {
+		stored := m.states.records[offset]
+		complete := offset < m.states.start || state(stored.DeliveryState).terminal()
+		if complete && !m.delivered[offset] && offset >= m.source.log.StartOffset() {
+			m.t.Fatalf("%d is stored as complete, but was never delivered", offset)
+		}
+		if state(stored.DeliveryState) == available && stored.DeliveryCount >= m.c.Deliveries {
+			m.t.Fatalf("%d is stored as available after %d deliveries", offset, stored.DeliveryCount)
+		}
+	}
+}
+
+// forgetCopies makes the leader read each blocked record again, as it does in a large backlog.
+func (w *leaderEnv) forgetCopies() {
+	for _, p := range w.l.openPartitions() {
+		p.mu.Lock()
+		if p.orderedLocked() {
+			for _, b := range p.records.keys.backlogs {
+				p.records.keys.dropAhead(b)
+			}
+		}
+		p.mu.Unlock()
 	}
 }
 

@@ -367,30 +367,33 @@ func (w *leaderEnv) expectFindings(want string) {
 	w.expect(got, want)
 }
 
-func TestBlockedRecordsAreCountedAndCanFillTheWindow(t *testing.T) {
+func TestBlockedRecordsAreCountedAndHeadsCanFillTheWindow(t *testing.T) {
 	withOrder(t, func(w *leaderEnv) {
-		w.c.Locks, w.c.BackoffMs = 6, 3_600_000
+		w.c.Locks, w.c.BackoffMs = 3, 3_600_000
 		w.produceKeys("ababb")
 		a := w.consumer("a")
 		w.expect(a.tries(), "0-1:1 ")
 		w.expect(a.tries(releases(0), releases(1)), "")
+		w.produceKeys("bc")
+		w.expect(a.tries(), "6-6:1 ")
+		w.expect(a.tries(releases(6)), "")
 		w.expectFindings("")
 
-		w.produceKeys("bc")
+		w.produceKeys("d")
 		w.expect(a.tries(), "")
 		w.expectFindings(string(health.QueueWindowFull) + " at offset 1 of partition 0")
 		s, _ := w.l.Status(testTopic, adminapi.Queue{Group: "g"})
 		w.expect(fmt.Sprintf("ready %d, retrying %d, blocked %d by %d, full %t", s.Ready, s.Retrying, s.Blocked, *s.BlockingOffset, s.WindowFull),
-			"ready 1, retrying 2, blocked 4 by 1, full true")
+			"ready 1, retrying 3, blocked 4 by 1, full true")
 		w.expect(fmt.Sprint(w.l.RecordCounts()[0].Blocked), "4")
 	})
 }
 
 func TestBacklogOfABusyGroupIsNoFinding(t *testing.T) {
 	withOrder(t, func(w *leaderEnv) {
-		w.c.Locks = 9
-		w.produceKeys(strings.Repeat("abc", 20))
-		w.expect(w.consumer("a").tries(), "0-2:1 ")
+		w.c.Locks, w.c.maxBlocked = 20, 100
+		w.produceKeys(strings.Repeat("abcdefghij", 50))
+		w.expect(w.consumer("a").tries(), "0-9:1 ")
 		w.expectFindings("")
 	})
 }
@@ -437,14 +440,15 @@ func TestHugeCompressedKeysAreComparedInTheHeavyQueue(t *testing.T) {
 }
 
 func TestKeysAreChargedToTheUser(t *testing.T) {
+	const keys = 10*keyEntryBytes + 8*blockedBytes
 	for name, test := range map[string]struct {
 		memory      int64
 		sent        int
 		least, most int64
 	}{
-		"keys and copies": {memory: 64 << 20, sent: 2, least: 10*keyEntryBytes + 1, most: 20 * keyEntryBytes},
-		"only keys":       {memory: 4 << 20, sent: 10, least: 10 * keyEntryBytes, most: 10 * keyEntryBytes},
-		"a few keys":      {memory: 100 << 10, sent: 10, most: 10 * keyEntryBytes},
+		"keys and copies": {memory: 64 << 20, sent: 2, least: keys + 1, most: 2 * keys},
+		"only keys":       {memory: 4 << 20, sent: 10, least: keys, most: keys},
+		"a few keys":      {memory: 100 << 10, sent: 10, most: keys},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withOrder(t, func(w *leaderEnv) {
@@ -504,6 +508,7 @@ func TestRecordsThatCompactionRemovesFromABatchAreNotAcquired(t *testing.T) {
 	r.addKeys(found, 3)
 	acquire := func() []Acquired {
 		r.updateKeys()
+		r.keys.roundEnd = r.keys.lastTurn
 		a := r.acquire(&member{}, r.start, acquireLimits{records: 10, locks: 10, lastHead: 2}, policy{deliveries: 5})
 		a.batch(batchSpan{first: 0, last: 2, count: 1}) // only offset 2 is left
 		return a.done()
@@ -512,11 +517,10 @@ func TestRecordsThatCompactionRemovesFromABatchAreNotAcquired(t *testing.T) {
 	if got := acquire(); len(got) > 0 {
 		t.Fatalf("%v was acquired from outdated keys", got)
 	}
-	if r.keys.next != 0 {
-		t.Fatalf("the keys are read from offset %d, want 0", r.keys.next)
+	if offset, stale := r.keys.nextStale(10, 0); !stale || offset != 0 {
+		t.Fatalf("offset %d is read again: %v; want offset 0", offset, stale)
 	}
-	r.updateKeys()
-	r.addKeys([]keyEntry{{offset: 2, key: 1, hasKey: true, batchCount: 1}}, 3)
+	r.refreshKeys([]keyEntry{{offset: 2, key: 1, hasKey: true, batchCount: 1}}, 0, 3)
 	if got, want := acquire(), []Acquired{{First: 2, Last: 2, Count: 1}}; !slices.Equal(got, want) {
 		t.Errorf("%v was acquired, want %v", got, want)
 	}
@@ -528,14 +532,14 @@ func TestKeysLeaveRoomForSessionsAndAShortWindowIsReported(t *testing.T) {
 		accounts := memory.New(memory.Limits{Total: func() int64 { return total }})
 		a := w.consumer("a")
 		a.meter = accounts.Open(memory.Owner{}, nil)
-		w.produceKeys(strings.Repeat("a", 1900))
+		w.produceKeys(strings.Repeat("a", 19_000))
 		w.expect(a.tries(), "0-0:1 ")
 		for range 20 {
 			a.tries() // each fetch tries to read more keys
 		}
 
-		if used := accounts.Used(); used < total/4 || used > total/3 {
-			t.Errorf("%d bytes are charged, want nearly a third of %d", used, total)
+		if used := accounts.Used(); used < total/8 || used > total/3 {
+			t.Errorf("%d bytes are charged, want about a sixth of %d", used, total)
 		}
 		if !a.meter.Account().Retain(total / 8) {
 			t.Error("there is no memory for another session")
@@ -555,6 +559,7 @@ func TestHeldRecordKeepsItsKeyWhenCompactionRemovesIt(t *testing.T) {
 	}
 	acquire := func(count int32) []Acquired {
 		r.updateKeys()
+		r.keys.roundEnd = r.keys.lastTurn
 		a := r.acquire(&member{}, r.start, acquireLimits{records: 10, locks: 10, lastHead: 3}, policy{deliveries: 5})
 		a.batch(batchSpan{first: 0, last: 3, count: count})
 		return a.done()
@@ -568,7 +573,7 @@ func TestHeldRecordKeepsItsKeyWhenCompactionRemovesIt(t *testing.T) {
 	acquire(3)
 
 	r.updateKeys()
-	r.addKeys([]keyEntry{entry(0, 1, 3), entry(2, 2, 3), entry(3, 3, 3)}, 4)
+	r.refreshKeys([]keyEntry{entry(0, 1, 3), entry(2, 2, 3), entry(3, 3, 3)}, 0, 4)
 	if got, want := acquire(3), []Acquired{{First: 0, Last: 0, Count: 1}, {First: 3, Last: 3, Count: 1}}; !slices.Equal(got, want) {
 		t.Errorf("%v was acquired, want %v", got, want)
 	}

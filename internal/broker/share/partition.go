@@ -1,6 +1,7 @@
 package share
 
 import (
+	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/invariant"
@@ -84,8 +85,8 @@ func (p *partition) leave(m *member) {
 
 	p.sessions--
 	if p.records != nil && p.closed == nil {
-		policy := p.config().policy()
-		if p.records.release(m, policy) {
+		if p.records.release(m, p.leader.nowMs(), p.config().policy()) {
+			p.setAlarmLocked()
 			p.changedLocked()
 		}
 	}
@@ -101,9 +102,21 @@ func (p *partition) closeIfIdleLocked() {
 	}
 }
 
-// tracksWaitsLocked reports whether closing the partition would shorten a backoff or restart a delay, which are not persisted.
+// tracksWaitsLocked reports whether closing the partition would shorten a backoff, restart a delay or forget since when a key has been
+// failing. None of these is persisted.
 func (p *partition) tracksWaitsLocked() bool {
-	return p.records != nil && (p.delay.ms > 0 || p.records.count(waiting) > 0) && p.leadsLocked()
+	if p.records == nil || !p.leadsLocked() {
+		return false
+	}
+	if p.delay.ms > 0 || p.records.count(waiting) > 0 {
+		return true
+	}
+	if p.records.keys == nil {
+		return false
+	}
+
+	p.records.updateKeys()
+	return slices.ContainsFunc(p.records.keys.entries, func(e keyEntry) bool { return e.failing() })
 }
 
 // leadsLocked reports whether this broker may still lead the partition in its epoch.
@@ -148,8 +161,8 @@ func (p *partition) closeLocked(reason error) {
 		return
 	}
 
-	if p.records != nil {
-		p.records.setOrdered(false, nil) // releases the memory of the keys
+	if p.orderedLocked() {
+		p.records.keys.forgetAll()
 	}
 	p.cache.reset()
 	p.closed, p.records = reason, nil

@@ -1,6 +1,7 @@
 package share
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"math"
@@ -36,6 +37,8 @@ const (
 	maxFailures = 10_000
 	// dropReportTime is how long records that were dropped, ran out of attempts or were not copied remain a finding.
 	dropReportTime = 15 * time.Minute
+	// A backlog is a finding from 1/backlogWarningDivisor of its limit on.
+	backlogWarningDivisor = 5
 )
 
 // noteFailuresLocked adds the records that were archived since its last call to the Leader's failures.
@@ -139,7 +142,7 @@ func (p *partition) deadLetterProblemLocked() string {
 }
 
 // problems reports whether dead letters are waiting, whether waiting or blocked records have filled the window, whether keys cannot be
-// read, and whether retention deletes records before they are due.
+// read, have a large backlog or are overdue, and whether retention deletes records before they are due.
 func (p *partition) problems(retentionMs func(topic string) int64) (all []health.QueueProblem) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -150,8 +153,8 @@ func (p *partition) problems(retentionMs func(topic string) int64) (all []health
 	c, topic := p.config(), p.source.Topic()
 	var status adminapi.QueueStatus
 	end := p.source.Log().EndOffset()
-	p.records.describe(&status, c, end)
-	p.describeKeysLocked(&status, c, 0, end)
+	p.records.describe(&status, c, p.records.start, end)
+	p.describeKeysLocked(&status, c, end)
 
 	add := func(name health.Name, offset *int64) {
 		problem := health.QueueProblem{Name: name, Group: p.key.group, Topic: topic}
@@ -168,8 +171,17 @@ func (p *partition) problems(retentionMs func(topic string) int64) (all []health
 	if status.WindowFull {
 		add(health.QueueWindowFull, status.BlockingOffset)
 	}
-	if index := p.records.keys; index != nil && index.stopped() {
-		add(health.QueueKeysUnreadable, &index.unreadable.last)
+	if index := p.records.keys; index != nil {
+		if index.stopped() {
+			add(health.QueueKeysUnreadable, &index.unreadable.last)
+		}
+		if blocker, stuck := index.worstBlocker(); stuck >= cmp.Or(c.MaxRanges, c.blockedLimit())/backlogWarningDivisor {
+			add(health.QueueKeyBacklog, &blocker.offset)
+		}
+		if offset, endMs, ok := index.firstOverdue(c.policy()); ok {
+			add(health.QueueAttemptsUsed, &offset)
+			all[len(all)-1].UntilMs = p.leader.opts.Runtime.WallMs() + max(endMs-p.leader.nowMs(), 0)
+		}
 	}
 	if ms := retentionMs(topic); c.DelayMs > 0 && ms >= 0 && ms <= c.DelayMs {
 		add(health.QueueRetentionShort, nil)

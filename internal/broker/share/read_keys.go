@@ -25,34 +25,62 @@ const (
 	copyShare          = 16
 	// A key index grows only while its user holds less than 1/indexDivisor of the memory for clients.
 	indexDivisor = 3
+	// Backlogs grow beyond one window only while it holds less than 1/backlogDivisor, so that they leave room for the heads of other
+	// partitions.
+	backlogDivisor = 2 * indexDivisor
 	// minKeys is the number of keys that a share partition may have without a charge, so that it advances even if memory is short.
 	minKeys = 4
 )
 
-// readKeys reads keys for the session's partitions whose index does not cover the window. It comes before any acquisition, because the
-// locks could expire while it waits for memory or for a decoder.
+// readKeys reads the keys of the session's partitions up to their limits, so that a key is found however many blocked records precede it.
+// It comes before any acquisition, because the locks could expire while it waits for memory or for a decoder.
 func (f *fetchState) readKeys() {
 	deadlineMs := f.leader.nowMs() + keyReadMs
-	for _, entry := range f.session.entries {
-		if entry.partition == nil || entry.dropped {
-			continue
-		}
-		if f.leader.nowMs() > deadlineMs {
-			f.waiter.wake() // the next poll continues
-			return
-		}
+	for entries := f.session.entries; len(entries) > 0; {
+		var unfinished []*sessionEntry
+		for _, entry := range entries {
+			if entry.partition == nil || entry.dropped {
+				continue
+			}
+			if f.leader.nowMs() > deadlineMs {
+				f.waiter.wake() // the next poll continues
+				return
+			}
 
-		claimed, ok, err := entry.partition.claim(f, keyReadBytes, forKeys)
-		entry.keysErr = err
-		if ok {
-			f.index(&claimed, deadlineMs)
+			claimed, ok, err := entry.partition.claim(f, keyReadBytes, forKeys)
+			entry.keysErr = err
+			if ok && f.index(&claimed, deadlineMs) {
+				unfinished = append(unfinished, entry)
+			}
 		}
+		entries = unfinished
 	}
 }
 
-// index adds the keys of a claim to its partition's index, and releases the claim.
-func (f *fetchState) index(claimed *claim, deadlineMs int64) {
-	reader := claimed.keys
+// planRead returns a reader and the offset, at or after lowest, from which it must read: a stale head, or else the first unknown key. The
+// reader is nil if a limit has been reached, or if reading would be in vain.
+func (x *keyIndex) planRead(f *fetchState, lowest int64) (_ *keyReader, from int64) {
+	locks := f.config.Locks
+	if from, stale := x.nextStale(locks, lowest); stale {
+		reader := x.newReader(2*int(locks), 1)
+		reader.again = true
+		return reader, from
+	}
+
+	room, known := x.room(f.config), len(x.entries)+x.blocked.records
+	if room == 0 || (x.stopped() && f.leader.nowMs() < x.retryMs) {
+		return nil, 0
+	}
+	if x.blocked.records >= int(locks) && !f.meter.Account().RetainSpare(0, backlogDivisor) {
+		x.starved = true
+		return nil, 0
+	}
+	return x.newReader(room, minKeys-known), x.next
+}
+
+// index adds the keys of a claim to its partition's index, and releases the claim. It reports whether there may be more to read.
+func (f *fetchState) index(claimed *claim, deadlineMs int64) (more bool) {
+	reader, index := claimed.keys, claimed.keys.index
 	finish := reader.begin(f, claimed.from, indexDivisor)
 	reader.read(claimed, deadlineMs)
 	claimed.records.Release()
@@ -60,32 +88,53 @@ func (f *fetchState) index(claimed *claim, deadlineMs int64) {
 	p := claimed.partition
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	defer finish()
+	defer p.unclaimLocked(&f.waiter, false)
 
 	// The partition may have been closed, or the setting changed, while the mutex was released.
-	if p.closed == nil && p.records.keys == reader.index {
-		for _, e := range reader.found {
-			reader.reserved -= e.size() // the entry takes over this part
-		}
-		p.records.addKeys(reader.found, reader.next)
-		reader.index.starved = reader.starved
-		reader.index.unreadable, reader.index.retryMs = reader.unreadable, f.leader.nowMs()+unreadableRetryMs
-
-		// No event may follow, although there are new heads or more keys to read.
-		if reader.index.next > claimed.from {
-			p.wakeLocked(nil)
-		}
+	if p.closed != nil || p.records.keys != index {
+		return false
 	}
-	p.unclaimLocked(&f.waiter, false)
-	finish()
+
+	advanced := reader.next > claimed.from
+	if reader.again {
+		reader.handOver(0)
+		p.records.refreshKeys(reader.found, claimed.from, reader.next)
+		index.doWithoutCopies(reader.unreadable)
+	} else {
+		reader.handOver(blockedBytes)
+		p.records.addKeys(reader.found, reader.next)
+		index.starved, index.unreadable, index.retryMs = reader.starved, reader.unreadable, f.leader.nowMs()+unreadableRetryMs
+		advanced = index.next > claimed.from
+	}
+
+	// No event may follow, although there are new heads or more keys to read.
+	if advanced {
+		p.wakeLocked(nil)
+	}
+	return advanced && (reader.again || index.next < claimed.end)
+}
+
+// doWithoutCopies lets the stale heads in a batch that cannot be decoded any more be delivered as they are stored. Their keys are known,
+// so they fail like any bad record. span may be nil.
+func (x *keyIndex) doWithoutCopies(span *batchSpan) {
+	if span == nil {
+		return
+	}
+	heads := x.headsIn(&offsetRange{first: span.first, last: span.last})
+	for i := range heads {
+		heads[i].batchCount = span.count
+	}
 }
 
 // keyReader reads keys from the log without the partition's mutex.
 type keyReader struct {
 	index *keyIndex // must not be accessed without the mutex
 	seed  maphash.Seed
-	known int // the number of entries in the index
+	again bool // it reads records whose keys are known
 	// room is the number of records to read, and copyRoom the number of bytes that may still be copied.
 	room, copyRoom int
+	freeRoom       int // the room if no memory is left
 
 	fetch    *fetchState
 	account  *memory.Account
@@ -97,12 +146,17 @@ type keyReader struct {
 	unreadable *batchSpan // the batch at next, if it cannot be decoded
 }
 
-// newReader returns a reader that fills the index to twice the window. Otherwise, a large batch would be decoded again whenever the window
-// advances by a record.
-func (x *keyIndex) newReader(locks int64) *keyReader {
-	known := len(x.entries)
+// newReader returns a reader for room records, or for freeRoom if memory is short.
+func (x *keyIndex) newReader(room, freeRoom int) *keyReader {
 	copyLimit := min(int(maxNodeCopiedBytes-x.nodeCopied.Load())/copyShare, maxCopiedBytes)
-	return &keyReader{index: x, seed: x.seed, known: known, room: 2*int(locks) - known, copyRoom: max(copyLimit-x.copied, 0)}
+	return &keyReader{index: x, seed: x.seed, room: room, freeRoom: freeRoom, copyRoom: max(copyLimit-x.copied, 0)}
+}
+
+// handOver leaves it to the found entries to release their size, and extra bytes each.
+func (k *keyReader) handOver(extra int64) {
+	for _, e := range k.found {
+		k.reserved -= e.size() + extra
+	}
 }
 
 // begin reserves memory for reading from an offset, as RetainSpare allows for divisor. finish releases what no entry has taken over.
@@ -122,10 +176,10 @@ func (k *keyReader) begin(f *fetchState, from, divisor int64) (finish func()) {
 }
 
 // reserve charges the most that the reader may keep. If that does not fit, the reader does without copies, then with fewer keys, and
-// finally with minKeys. Since the first step asks for everything at once, copies leave room for keys.
+// finally with freeRoom. Since the first step asks for everything at once, copies leave room for keys.
 func (k *keyReader) reserve(account *memory.Account, divisor int64) {
 	for k.room > 0 {
-		if size := int64(k.room*keyEntryBytes + k.copyRoom); account.RetainSpare(size, divisor) {
+		if size := int64(k.room*(keyEntryBytes+blockedBytes) + k.copyRoom); account.RetainSpare(size, divisor) {
 			k.account, k.reserved = account, size
 			return
 		}
@@ -137,7 +191,7 @@ func (k *keyReader) reserve(account *memory.Account, divisor int64) {
 	}
 
 	// This is no rejection, because the fetch succeeds. If the smaller window stops the group, it is reported as full.
-	k.room, k.copyRoom = minKeys-k.known, 0
+	k.room, k.copyRoom = k.freeRoom, 0
 }
 
 // errEnough ends the iteration over batches.

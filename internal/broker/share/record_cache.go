@@ -26,9 +26,7 @@ type recordCache struct {
 
 // reset empties the cache and releases its memory.
 func (c *recordCache) reset() {
-	for i := range c.entries {
-		c.forget(&c.entries[i])
-	}
+	c.forgetAll()
 	*c = recordCache{}
 }
 
@@ -49,8 +47,8 @@ func (f *fetchState) copyAcquired(claimed *claim, acquisition *acquirer) {
 	}
 
 	for _, r := range acquired {
-		from, _ := cache.find(r.First)
-		to, _ := cache.find(r.Last + 1)
+		from, _ := findEntry(cache.entries, r.First)
+		to, _ := findEntry(cache.entries, r.Last+1)
 		for _, e := range cache.entries[from:to] {
 			if len(e.copy) > 0 {
 				acquisition.addCopy(e)
@@ -69,7 +67,7 @@ func (f *fetchState) fillCacheLocked(claimed *claim, first int64) {
 	}
 	cache.seed, cache.nodeCopied = maphash.MakeSeed(), &f.leader.copiedBytes
 
-	reader := cache.newReader(f.config.Locks)
+	reader := cache.newReader(2*int(f.config.Locks), 0)
 	reader.copyRoom = min(reader.copyRoom, batch.OrdinaryOutput)
 	finish := reader.begin(f, first, cacheDivisor)
 	defer finish()
@@ -82,8 +80,8 @@ func (f *fetchState) fillCacheLocked(claimed *claim, first int64) {
 		return
 	}
 
+	reader.handOver(0)
 	for _, e := range reader.found {
-		reader.reserved -= e.size() // the entry takes over this part
 		cache.put(e)
 	}
 	cache.first, cache.next, cache.principal = first, reader.next, f.meter.Owner().Principal

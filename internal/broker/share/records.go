@@ -43,6 +43,8 @@ type offsetRange struct {
 	ending ending
 	// oversized is set while the dead letter of an archiving record exceeds the size limit of its topic.
 	oversized bool
+	// alone keeps an acquired head from merging with its neighbors, because its key decides what follows a failure; see overdue.go.
+	alone bool
 }
 
 // ending is how a failed delivery ended. It is not persisted.
@@ -62,14 +64,15 @@ type member struct{ id string }
 // sameState reports whether two ranges may be merged. It ignores firstDeliverySize, of which compact keeps the larger.
 func (s *offsetRange) sameState(t *offsetRange) bool {
 	return s.state == t.state && s.count == t.count && s.owner == t.owner && s.deadlineMs == t.deadlineMs &&
-		s.unwritten == t.unwritten && s.writing == t.writing && s.ending == t.ending && s.oversized == t.oversized
+		s.unwritten == t.unwritten && s.writing == t.writing && s.ending == t.ending && s.oversized == t.oversized &&
+		(s.state != acquired || (!s.alone && !t.alone))
 }
 
 // records holds the in-flight state of a share partition. It is a pure state machine: the time is passed in, and it
 // performs no I/O.
 //
 // All offsets below start are complete. ranges covers the offsets from start to end, in order and without gaps. No
-// offset at or after end has been delivered.
+// offset at or after end has been delivered. With key order, ranges shows blocked records as complete; see backlog.go.
 type records struct {
 	start, end int64
 	ranges     []offsetRange
@@ -151,6 +154,10 @@ func (r *records) change(first, last int64, f func(*offsetRange)) {
 
 // compact merges adjacent ranges with identical state and advances the start offset past completed records.
 func (r *records) compact() {
+	if r.keys != nil && len(r.ranges) > 0 && r.ranges[0].state.terminal() {
+		r.updateKeys() // the start offset must not pass a hidden record
+	}
+
 	// The ranges are moved down in place, and n is the number kept so far.
 	list, n := r.ranges, 0
 	for i := range list {
@@ -189,6 +196,7 @@ func (r *records) startAt(offset int64) (passed int64) {
 
 	finished := r.start + r.completed()
 	if r.keys != nil {
+		r.dropMissing(nil, r.start, offset)
 		held := slices.IndexFunc(r.ranges, func(s offsetRange) bool { return s.state == acquired && s.first < offset })
 		if held >= 0 {
 			first := r.ranges[held].first
@@ -222,9 +230,8 @@ func (r *records) next(maxLocks int64) (offset int64, ok bool) {
 }
 
 // release releases all records that the member has acquired, because its session has ended.
-func (r *records) release(m *member, p policy) (changed bool) {
-	p.backoffMs = 0
-	return r.releaseIf(0, p, disconnected, func(s *offsetRange) bool { return s.owner == m })
+func (r *records) release(m *member, nowMs int64, p policy) (changed bool) {
+	return r.releaseIf(nowMs, p, disconnected, func(s *offsetRange) bool { return s.owner == m })
 }
 
 // expire releases the records whose locks have expired. The backoff applies only in an ordered group.
@@ -269,6 +276,8 @@ type policy struct {
 	deadLetters bool
 	// backoffMs is the wait after a member's first release of a record. It doubles with each delivery, up to maxBackoffMs.
 	backoffMs, maxBackoffMs int64
+	// retryMs is how long a failing key's records are retried beyond their attempts.
+	retryMs int64
 }
 
 // release makes the records available again, or rejects them if they have reached the delivery limit.
@@ -349,7 +358,7 @@ func (r *records) completed() (n int64) {
 			n += s.last - s.first + 1
 		}
 	}
-	return n
+	return n - r.hidden()
 }
 
 // count returns the number of records in the given state.

@@ -93,7 +93,7 @@ func TestLockExpires(t *testing.T) {
 	q.r.expire(q.now, q.p)
 	q.expect(q.r.String(), "[5,10) 5-9:A1") // the other records are archived
 	q.expect(q.get(b, 5, true), "[{5 9 2}]")
-	q.r.release(b, q.p)
+	q.r.release(b, 0, q.p)
 	q.expect(q.r.String(), "[10,10)")
 }
 
@@ -120,7 +120,7 @@ func TestRedeliveryThrottlingMatchesKafka(t *testing.T) {
 			}
 			a.done()
 			got = append(got, a.taken)
-			r.release(m, p)
+			r.release(m, 0, p)
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("limit %d, %d records: portions of %d, want %d", c.deliveries, c.records, got, c.want)
@@ -133,7 +133,7 @@ func TestRedeliverySizeHalves(t *testing.T) {
 	q := &queue{t: t, r: newRecords(0, nil), p: policy{deliveries: 5}}
 	for _, want := range []string{"[{0 15 1}]", "[{0 15 2}]", "[{0 15 3}]", "[{0 7 4}]", "[{0 0 5}]", "[{1 1 5}]"} {
 		q.expect(q.get(a, 16, true), want)
-		q.r.release(a, q.p)
+		q.r.release(a, 0, q.p)
 	}
 	q.expect(q.r.String(), "[2,20) 2-7:A4 8-15:A3 16-19:A0")
 }
@@ -144,11 +144,11 @@ func TestRedeliverySizeAfterMerge(t *testing.T) {
 	q := &queue{t: t, r: newRecords(0, nil), p: policy{deliveries: 5}}
 	q.expect(q.get(a, 1, true), "[{0 0 1}]")
 	q.expect(q.get(b, 9, true), "[{1 9 1}]")
-	q.r.release(a, q.p)
-	q.r.release(b, q.p)
+	q.r.release(a, 0, q.p)
+	q.r.release(b, 0, q.p)
 	for _, want := range []string{"[{0 9 2}]", "[{0 9 3}]", "[{0 3 4}]"} {
 		q.expect(q.get(a, 10, true), want)
-		q.r.release(a, q.p)
+		q.r.release(a, 0, q.p)
 	}
 }
 
@@ -158,10 +158,10 @@ func TestThrottledRedeliveryEndsFetch(t *testing.T) {
 	q := &queue{t: t, r: newRecords(0, nil), p: policy{deliveries: 5}}
 	q.expect(q.get(a, 10, true), "[{0 9 1}]")
 	q.ack(a, accept, 1, 9)
-	q.r.release(a, q.p)
+	q.r.release(a, 0, q.p)
 	for _, want := range []string{"[{0 0 2}]", "[{0 0 3}]"} {
 		q.expect(q.get(a, 1, true), want)
-		q.r.release(a, q.p)
+		q.r.release(a, 0, q.p)
 	}
 	q.expect(q.get(a, 2, false), "[{0 0 4}]")
 	q.expect(q.get(a, 2, false), "[{10 19 1}]")
@@ -172,7 +172,7 @@ func TestArchivedDuringAcquire(t *testing.T) {
 	m := &member{"m"}
 	q := &queue{t: t, r: newRecords(0, nil), p: policy{deliveries: 2}}
 	q.get(m, 10, true)
-	q.r.release(m, q.p)
+	q.r.release(m, 0, q.p)
 	a := q.r.acquire(m, 0, acquireLimits{records: 30, locks: 100, deadlineMs: 30}, q.p)
 	a.batch(batchSpan{first: 0, last: 9})
 	q.expect(fmt.Sprint(a.done()), "[{0 9 2}]")
@@ -257,7 +257,7 @@ func (w *randomRecords) step() {
 		w.end(func(o *oneRecord) bool { return o.deadlineMs <= w.now })
 	case 6:
 		if w.rnd.IntN(3) == 0 {
-			w.r.release(m, w.p)
+			w.r.release(m, 0, w.p)
 			w.end(func(o *oneRecord) bool { return o.owner == m })
 		}
 	case 7:

@@ -41,7 +41,7 @@ func (m *machine) scheduleReminder() {
 		m.reminding = false
 		var all []Unfinished
 		for key, stored := range m.states {
-			if hasArchiving(stored.batches) {
+			if hasArchiving(stored.merged()) {
 				all = append(all, Unfinished{key.group, key.topic, key.partition})
 			}
 		}

@@ -1,8 +1,10 @@
 package share
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -24,21 +26,32 @@ type partitionState struct {
 	leaderEpoch int32 // epoch of the latest partition leader that has read the state
 	start       int64 // start offset; noOffset if not chosen yet
 	complete    int32 // number of completed records at or after start; unknownCount if unknown
-	batches     stateBatches
-	createdMs   int64
-	writtenMs   int64
+	// batches and pending are the state batches. Merging an update into many would move them all, so its batches are pending at first.
+	batches, pending stateBatches
+	createdMs        int64
+	writtenMs        int64
 
 	updates int // number of updates since the last snapshot
 	// snapshotOffset is the log offset of the last snapshot. Earlier records for this share partition are obsolete.
 	snapshotOffset int64
 }
 
-// addBatches merges delivery state into s and drops the offsets below the start offset.
-func (s *partitionState) addBatches(more stateBatches) {
-	for _, r := range more {
-		s.batches = s.batches.merge(r)
+// batchesPerUpdate spreads the cost of a large state over its updates. A merge or a snapshot waits for one update for this many batches.
+const batchesPerUpdate = 16
+
+// merged returns the state batches from the start offset on, including the pending ones, in a new slice. It makes one pass over them.
+func (s *partitionState) merged() stateBatches {
+	pending := slices.Clone(s.pending)
+	slices.SortFunc(pending, func(a, b stateBatch) int { return cmp.Compare(a.first, b.first) })
+
+	all, rest := make(stateBatches, 0, len(s.batches)+len(pending)), s.batches
+	for _, b := range pending {
+		for len(rest) > 0 && rest[0].first-1 <= b.last {
+			all, rest = append(all, rest[0]), rest[1:]
+		}
+		all = all.merge(b)
 	}
-	s.batches = s.batches.from(s.start)
+	return append(all, rest...).from(s.start)
 }
 
 // snapshot returns a ShareSnapshot record (version 0) with the whole state.
@@ -47,7 +60,7 @@ func (s *partitionState) snapshot(k stateKey) shard.Record {
 		SnapshotEpoch: s.snapshotEpoch, StateEpoch: s.stateEpoch, LeaderEpoch: s.leaderEpoch, StartOffset: s.start,
 		DeliveryCompleteCount: s.complete, CreateTimestamp: s.createdMs, WriteTimestamp: s.writtenMs,
 	}
-	for _, r := range s.batches {
+	for _, r := range s.merged() {
 		v.StateBatches = append(v.StateBatches, wire.ShareSnapshotValueStateBatch{
 			FirstOffset: r.first, LastOffset: r.last, DeliveryState: r.state, DeliveryCount: r.count,
 		})
@@ -64,7 +77,7 @@ func (s *partitionState) update(k stateKey) shard.Record {
 	v := wire.ShareUpdateValue{
 		SnapshotEpoch: s.snapshotEpoch, LeaderEpoch: s.leaderEpoch, StartOffset: s.start, DeliveryCompleteCount: s.complete,
 	}
-	for _, r := range s.batches {
+	for _, r := range s.merged() {
 		v.StateBatches = append(v.StateBatches, wire.ShareUpdateValueStateBatch{
 			FirstOffset: r.first, LastOffset: r.last, DeliveryState: r.state, DeliveryCount: r.count,
 		})
@@ -147,10 +160,11 @@ func (m *machine) applyUpdate(key stateKey, value *wire.ShareUpdateValue) {
 	current.start = max(current.start, value.StartOffset)
 	current.complete = value.DeliveryCompleteCount
 
-	more := make(stateBatches, len(value.StateBatches))
-	for i, b := range value.StateBatches {
-		more[i] = stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount}
+	for _, b := range value.StateBatches {
+		current.pending = append(current.pending, stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
 	}
-	current.addBatches(more)
+	if len(current.pending) >= len(current.batches)/batchesPerUpdate {
+		current.batches, current.pending = current.merged(), nil
+	}
 	current.updates++
 }

@@ -1,6 +1,7 @@
 package share
 
 import (
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -57,4 +58,23 @@ func checkRuns(t *rapid.T, rs stateBatches, records map[int64]stateBatch) {
 	if n != len(records) {
 		t.Fatalf("%d records, want %d: %v", n, len(records), rs)
 	}
+}
+
+func TestPendingBatchesMergeLikeSingleOnes(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		var want stateBatches
+		stored := partitionState{start: rapid.Int64Range(-1, 20).Draw(t, "start")}
+		for range rapid.IntRange(1, 60).Draw(t, "steps") {
+			added := stateBatch{first: rapid.Int64Range(0, 100).Draw(t, "first"), count: rapid.Int16Range(1, 3).Draw(t, "count")}
+			added.last = added.first + rapid.Int64Range(0, 8).Draw(t, "more")
+			want, stored.pending = want.merge(added).from(stored.start), append(stored.pending, added)
+			if got := stored.merged(); !slices.Equal(got, want) {
+				t.Fatalf("got %v, want %v", got, want)
+			}
+			if rapid.IntRange(0, 9).Draw(t, "merge") == 0 {
+				stored.batches, stored.pending = stored.merged(), nil
+			}
+		}
+	})
 }

@@ -48,6 +48,7 @@ func FuzzReplay(f *testing.F) {
 			t.Fatalf("the replay changed the value from %x to %x", valueBefore, value)
 		}
 		for k, s := range got {
+			s.batches, s.pending = s.merged(), nil
 			for i, r := range s.batches {
 				if r.first > r.last {
 					t.Fatalf("run %d ends before it starts: %v", i, s.batches)

@@ -47,16 +47,14 @@ func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueS
 				p.passDeletedLocked(logStart)
 			}
 
-			// startAt changes the state, so it gets a copy.
-			snapshot := *p.records
-			snapshot.ranges = slices.Clone(snapshot.ranges)
-			snapshot.startAt(logStart)
-			snapshot.describe(status, &config, end)
-			p.describeKeysLocked(status, &config, logStart, end)
-			next = snapshot.end
-			if blocker := p.delay.blocker; blocker != nil && blocker.last >= snapshot.start && p.remainingLocked(blocker) > 0 {
-				next, blocked = max(blocker.first, snapshot.start), true
-				status.Delayed = snapshot.offered(next, end)
+			r := p.records
+			from := max(r.start, logStart)
+			r.describe(status, &config, from, end)
+			p.describeKeysLocked(status, &config, end)
+			next = max(r.deliveredEnd(), from)
+			if blocker := p.delay.blocker; blocker != nil && blocker.last >= from && p.remainingLocked(blocker) > 0 {
+				next, blocked = max(blocker.first, from), true
+				status.Delayed = r.offered(next, end) + r.countBlocked(next)
 			}
 		}
 		p.mu.Unlock()
@@ -88,9 +86,18 @@ func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueS
 	return status, nil
 }
 
-// describe sets the counts that do not depend on the delay. end is the end of the readable offsets.
-func (r *records) describe(s *adminapi.QueueStatus, c *GroupConfig, end int64) {
-	s.Ready = r.offered(r.start, end)
+// deliveredEnd returns the offset after the last record that may have been delivered.
+func (r *records) deliveredEnd() int64 {
+	if r.keys != nil {
+		return r.keys.deliveredEnd
+	}
+	return r.end
+}
+
+// describe sets the counts that do not depend on the delay. [start, end) are the readable offsets.
+func (r *records) describe(s *adminapi.QueueStatus, c *GroupConfig, start, end int64) {
+	s.Blocked = r.countBlocked(start) // first, because it may reveal records
+	s.Ready = r.offered(start, end) + s.Blocked
 	s.InFlight = r.count(acquired)
 	s.Retrying = r.count(waiting)
 	s.Archiving = r.count(archiving)
@@ -100,50 +107,37 @@ func (r *records) describe(s *adminapi.QueueStatus, c *GroupConfig, end int64) {
 	s.WindowFull = holdsBack && s.Retrying > s.InFlight+r.count(available)
 }
 
-// describeKeysLocked adds the blocked records of an ordered group to a status from describe. [start, end) are the readable offsets.
-func (p *partition) describeKeysLocked(s *adminapi.QueueStatus, c *GroupConfig, start, end int64) {
+// describeKeysLocked completes a status from describe for an ordered group. end is the end of the readable offsets.
+func (p *partition) describeKeysLocked(s *adminapi.QueueStatus, c *GroupConfig, end int64) {
 	index := p.records.keys
 	if index == nil {
 		return
 	}
 
-	s.Blocked = p.records.countBlocked(start)
-	blocker := index.worstBlocker()
-	if blocker.blocks > 0 {
+	blocker, _ := index.worstBlocker()
+	if blocker.blocks() > 0 {
 		s.BlockingOffset = new(blocker.offset)
 	}
 
-	// The window is also full whenever a healthy group has a backlog. That is a problem only if a member gets nothing, or if one key is
-	// to blame.
-	harmful := p.records.countHolders() < max(p.sessions, 1) || int(blocker.blocks) > len(index.entries)/2
+	// A limit is also reached whenever a healthy group has a large backlog. That is a problem only if a member gets nothing, or if one key
+	// is to blame.
+	harmful := p.records.countHolders() < max(p.sessions, 1) || blocker.blocks() > (len(index.entries)+index.blocked.records)/2
 	mostlyStuck := s.Blocked+s.Retrying > s.InFlight
-	s.WindowFull = harmful && mostlyStuck && index.exhausted(c.Locks, end)
+	s.WindowFull = harmful && mostlyStuck && index.exhausted(c, end)
 }
 
-// countBlocked returns the number of available records from start on that wait for an earlier one with their key. It first updates the
-// index, because the successors of complete records would otherwise still count.
-func (r *records) countBlocked(start int64) (n int64) {
-	if r.keys == nil {
-		return 0
-	}
-
-	r.updateKeys()
-	for _, e := range r.keys.entries {
-		if e.blocked && e.state == available && e.offset >= start {
-			n++
-		}
-	}
-	return n
-}
-
-// worstBlocker returns the first of the heads with the most successors, or the zero entry if no record is blocked.
-func (x *keyIndex) worstBlocker() (worst keyEntry) {
+// worstBlocker returns the first of the heads with the most successors, or the zero entry if no record is blocked. stuck is the number of
+// records that wait for that head or for a failing one.
+func (x *keyIndex) worstBlocker() (worst keyEntry, stuck int) {
 	for _, e := range x.entries {
-		if e.blocks > worst.blocks {
+		if e.blocks() > worst.blocks() {
 			worst = e
 		}
+		if e.failing() {
+			stuck += e.blocks()
+		}
 	}
-	return worst
+	return worst, max(stuck, worst.blocks())
 }
 
 // countHolders returns the number of members that have acquired records.
@@ -158,11 +152,11 @@ func (r *records) countHolders() int {
 }
 
 // exhausted reports whether the window has no head to deliver, and holds back records before end.
-func (x *keyIndex) exhausted(locks, end int64) bool {
-	known := int64(len(x.entries))
-	atLimit := known == locks || x.starved // a lack of memory makes the window smaller
-	full := known > locks || (atLimit && x.next < end)
-	return full && x.countHeads(locks).available == 0
+func (x *keyIndex) exhausted(c *GroupConfig, end int64) bool {
+	window := x.window(c.Locks)
+	atLimit := x.room(c) == 0 || x.starved
+	full := len(window) < len(x.entries) || (atLimit && x.next < end)
+	return full && !slices.ContainsFunc(window, func(e keyEntry) bool { return e.state == available })
 }
 
 // offered returns the number of records in [from, end) that are available or were never delivered.

@@ -5,6 +5,12 @@ import "strings"
 // DeliveryOrderKey is the group config that makes a share group keep each key in order.
 const DeliveryOrderKey = "share.delivery.order"
 
+// RetryDurationKey is the group config that limits how long a failing key is retried.
+const RetryDurationKey = "share.retry.duration.ms"
+
+// maxRetryDurationMs is one year.
+const maxRetryDurationMs = 365 * 86_400_000
+
 // Group configs that decide which records a share group receives.
 const (
 	ShareIsolationKey   = "share.isolation.level"

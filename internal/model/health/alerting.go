@@ -12,7 +12,7 @@ func (n Name) AlertAfter() time.Duration {
 	case CertificateExpired, CertificateExpiring, LogDirOffline, DiskFull, BackupDamaged,
 		MirrorFailed, MirrorSourceWritten, MirrorOffsetsStale,
 		GroupBlocked, GroupLate, GroupLateWithoutMembers, QueueRetentionShort, QueueRecordsDropped, QueueDeadLettersUncopied,
-		QueueDeadLetters, ConnectorFailed:
+		QueueDeadLetters, QueueAttemptsUsed, ConnectorFailed:
 		return 0
 	case BrokerDown, BrokerIsolated, BrokerUnreachable, BrokerFenced, ControllerDown,
 		StorageUnavailable, UploadsLagging, BackupOverdue, RestoreFailing, MirrorStalled, MirrorIncomplete,

@@ -68,7 +68,7 @@ func Evaluate(observed Observations) Report {
 	blocked, _ := useSample(e, "transactions", observed.Blocked, GroupBlocked)
 	queues, _ := useSample(e, "share groups", observed.Queues,
 		QueueRetentionShort, QueueRecordsDropped, QueueDeadLettersWaiting, QueueDeadLettersUncopied, QueueDeadLetters,
-		QueueWindowFull, QueueKeysUnreadable)
+		QueueAttemptsUsed, QueueWindowFull, QueueKeyBacklog, QueueKeysUnreadable)
 	tables, _ := useSample(e, "tables", observed.Tables, TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing)
 	rejections, _ := useSample(e, "client errors", observed.Rejections, WritesRejected, ClientsFailing)
 	connect, _ := useSample(e, "connectors", observed.Connect, ConnectorFailed, ConnectUnreachable)

@@ -67,6 +67,8 @@ const (
 	QueueDeadLetters         Name = "queue_dead_letters"
 	QueueDeadLettersWaiting  Name = "queue_dead_letters_waiting"
 	QueueDeadLettersUncopied Name = "queue_dead_letters_uncopied"
+	QueueAttemptsUsed        Name = "queue_attempts_used"
+	QueueKeyBacklog          Name = "queue_key_backlog"
 
 	GroupLateWithoutMembers Name = "group_late_without_members"
 	GroupCatchingUp         Name = "group_catching_up"
@@ -106,7 +108,7 @@ func Names() []Name {
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale,
 		GroupBlocked, GroupLate, GroupLateWithoutMembers,
 		QueueRetentionShort, QueueRecordsDropped, QueueDeadLettersWaiting, QueueDeadLettersUncopied, QueueDeadLetters,
-		QueueWindowFull, QueueKeysUnreadable,
+		QueueAttemptsUsed, QueueWindowFull, QueueKeyBacklog, QueueKeysUnreadable,
 		TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing,
 		WritesRejected, ConnectorFailed, ConnectUnreachable, NotificationsFailing,
 		StatusUnknown,

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
 )
@@ -33,9 +34,11 @@ type QueueProblem struct {
 	// letters expire, which ACL prevents copies, or what is wrong with the topic and how to repair it.
 	DeadLetterTopic string `json:"deadLetterTopic,omitempty"`
 	Detail          string `json:"detail,omitempty"`
-	// At is set only for a group that keeps keys in order. For QueueWindowFull, it is the record that blocks the most others, and for
-	// QueueKeysUnreadable the last one of the batch.
+	// At is set only for a group that keeps keys in order. For QueueWindowFull and QueueKeyBacklog, it is the record that blocks the most
+	// others, and for QueueKeysUnreadable the last one of the batch.
 	At Record `json:"at,omitzero"`
+	// UntilMs is set only for QueueAttemptsUsed. It is the Unix time at which the retries of the record At end.
+	UntilMs int64 `json:"untilMs,omitempty"`
 }
 
 // Record is the position of a record. The zero value stands for none.
@@ -50,14 +53,15 @@ func (r Record) String() string {
 	return fmt.Sprintf("offset %d of partition %d", r.Offset, r.Partition)
 }
 
-// Compare orders problems by name, group, topic, reason, detail and partition.
+// Compare orders problems by name, group, topic, reason, detail, time and partition.
 func (p QueueProblem) Compare(o QueueProblem) int {
 	return cmp.Or(cmp.Compare(p.Name.rank(), o.Name.rank()), cmp.Compare(p.Group, o.Group), cmp.Compare(p.Topic, o.Topic),
-		cmp.Compare(p.Reason, o.Reason), cmp.Compare(p.Detail, o.Detail), cmp.Compare(p.At.Partition, o.At.Partition))
+		cmp.Compare(p.Reason, o.Reason), cmp.Compare(p.Detail, o.Detail), cmp.Compare(p.UntilMs, o.UntilMs),
+		cmp.Compare(p.At.Partition, o.At.Partition))
 }
 
-// queueFindings has the wording of each QueueProblem. A cause is formatted with the group, the topic, the reason, the record and
-// the dead-letter topic. It needs explicit argument indexes, or package fmt would complain about those that it omits.
+// queueFindings has the wording of each QueueProblem. A cause is formatted with the group, the topic, the reason, the record, the
+// dead-letter topic and the time. It needs explicit argument indexes, or package fmt would complain about those that it omits.
 var queueFindings = map[Name]struct{ predicate, cause, remedy string }{
 	QueueRetentionShort: {"may lose delayed records",
 		"The delivery delay of group %[1]s is at least the retention time of topic %[2]s, so records can be deleted before they are due.",
@@ -75,6 +79,13 @@ var queueFindings = map[Name]struct{ predicate, cause, remedy string }{
 	QueueDeadLetters: {"dead-lettered records that ran out of attempts",
 		"Records of topic %[2]s ran out of attempts in group %[1]s. Their dead letters are in topic %[5]s.",
 		"Find out why the members fail. Then send the records back with brolga redrive and the dead-letter topic, or from the console."},
+	QueueAttemptsUsed: {"kept retrying records that have used their attempts",
+		"In group %[1]s, %[4]s of topic %[2]s has used its attempts, and holds up its key. It is retried until %[6]s, and then dead-lettered.",
+		"Find out why the members fail. To give up such records sooner, lower the group's share.retry.duration.ms."},
+	QueueKeyBacklog: {"built up a large backlog behind a key",
+		"In group %[1]s, so many records of topic %[2]s wait for an earlier one with their key that other keys may soon have to wait too. " +
+			"The most wait for %[4]s.",
+		backlogRemedy},
 	QueueWindowFull: {"filled the in-flight window with waiting records",
 		"Group %[1]s receives no new records from a partition of topic %[2]s until its released records have been retried.",
 		"Find out why the members release records. If that is expected, raise share.partition.max.record.locks or shorten the backoff."},
@@ -88,8 +99,8 @@ var queueFindings = map[Name]struct{ predicate, cause, remedy string }{
 const (
 	blockedCause = "Group %[1]s receives no new records from a partition of topic %[2]s, because too many wait for an earlier record " +
 		"with their key. The most wait for %[4]s."
-	blockedRemedy = "Find out why that record is not accepted, or why its key has so many records. " +
-		"A higher share.partition.max.record.locks lets other keys continue for longer, unless the node is at a memory limit."
+	backlogRemedy = "Find out why that record is not accepted, or why its key has so many records."
+	blockedRemedy = backlogRemedy + " If many keys are failing, a higher share.partition.max.record.locks lets the others continue."
 )
 
 // expiredRemedy is the remedy of QueueRecordsDropped for the reason Expired.
@@ -112,12 +123,16 @@ func (e *evaluation) checkQueues(problems []QueueProblem) {
 			}
 			if name == QueueWindowFull && p.At != (Record{}) {
 				cause, remedy = blockedCause, blockedRemedy
+			}
+			if p.At != (Record{}) && name != QueueKeysUnreadable {
 				blockers = append(blockers, p.At)
 			}
+			until := time.UnixMilli(p.UntilMs).UTC().Format("2006-01-02 15:04 UTC")
 			groups = append(groups, p.Group)
 			topics = append(topics, p.Topic)
 			remedies = append(remedies, remedy)
-			causes = append(causes, strings.TrimSpace(fmt.Sprintf(cause, p.Group, p.Topic, p.Reason, p.At, p.DeadLetterTopic)+" "+p.Detail))
+			cause = fmt.Sprintf(cause, p.Group, p.Topic, p.Reason, p.At, p.DeadLetterTopic, until)
+			causes = append(causes, strings.TrimSpace(cause+" "+p.Detail))
 		}
 		groups = distinct(groups)
 		if len(groups) == 0 {

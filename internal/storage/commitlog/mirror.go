@@ -115,9 +115,10 @@ func (l *Log) AppendReset(epoch int32) (offset int64, err error) {
 	return next - 1, err
 }
 
-// BytesFrom returns the size of the log from the start of one of its slices on, or 0 for an empty slice. It performs no I/O.
+// BytesFrom returns the size of the log from the start of one of its slices on, or 0 for one that is empty or not from a segment. It
+// performs no I/O.
 func (l *Log) BytesFrom(s *Slice) int64 {
-	if s.size == 0 {
+	if s.size == 0 || s.seg == nil {
 		return 0
 	}
 	return s.seg.size.Load() - s.pos + l.BytesAfter(s.seg.base)
