@@ -3,7 +3,7 @@
 #
 #   durable     measure fsync against os and Kafka, also on slow disks (make deps DEPS=clients, 25 minutes); ARGS="-pairs 3 produce"
 #   perf-test   compare brolga and Kafka under Kafka's Java perf tests (make deps DEPS=kafka, 17 minutes); ARGS="-dir /dev/shm"
-#   key-order   compare a share group that keeps keys in order with a consumer group (make deps DEPS=clients, 3 minutes)
+#   key-order   compare key order with a consumer group, and with and without a backlog (make deps DEPS=clients, 5 minutes)
 #   features    time each feature at two sizes (make deps DEPS="clients readers", 5 minutes); ARGS="-scale 4 consume apply"
 #   baseline    compare single operations with a minimal broker; ARGS="produce fetch-tail" selects by name or prefix
 #   kafka       the same with Apache Kafka (make deps); ARGS="-quick -report FILE produce startup"

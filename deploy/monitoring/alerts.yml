@@ -406,6 +406,14 @@ groups:
           description: "Find out why the members fail, and then redrive the dead letters."
           runbook: "docs/operate/runbook.md#brolgaqueuedeadletters"
 
+      - alert: BrolgaQueueAttemptsUsed
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="queue_attempts_used"}) > 0
+        labels: {severity: warning, finding: queue_attempts_used}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: {{ $value }} share groups kept retrying records that have used their attempts"
+          description: "Run brolga doctor to see which record holds up its key, and when it will be dead-lettered."
+          runbook: "docs/operate/runbook.md#brolgaqueueattemptsused"
+
       - alert: BrolgaQueueWindowFull
         expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="queue_window_full"}) > 0
         for: 1m
@@ -414,6 +422,15 @@ groups:
           summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: {{ $value }} share groups filled the in-flight window with waiting records"
           description: "Find out why the members release records, or which record blocks its key."
           runbook: "docs/operate/runbook.md#brolgaqueuewindowfull"
+
+      - alert: BrolgaQueueKeyBacklog
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="queue_key_backlog"}) > 0
+        for: 1m
+        labels: {severity: warning, finding: queue_key_backlog}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: {{ $value }} share groups built up a large backlog behind a key"
+          description: "Run brolga doctor to see which record blocks the most others."
+          runbook: "docs/operate/runbook.md#brolgaqueuekeybacklog"
 
       - alert: BrolgaQueueKeysUnreadable
         expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="queue_keys_unreadable"}) > 0

@@ -158,7 +158,7 @@ func TestRunbookNamesOnlyCommandsThatARowRuns(t *testing.T) {
 var internalRejections = []string{
 	"The partition is not mirrored.", "The cause is missing.", "The topic is %v.", "Invalid stop offset or reset marker.",
 	"A partition that ends at offset %d cannot restart at offset %d.", "Invalid arguments: %v.", "The mirror has a newer coordinator",
-	"Mirroring is being stopped",
+	"Mirroring is being stopped", "The cluster's brokers are still registering",
 }
 
 // A rejection is an error with a code, or one that is a sentence. Other errors are causes, which a rejection or an obstacle quotes. The

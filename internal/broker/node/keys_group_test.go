@@ -145,6 +145,9 @@ var groupKeys = []keyCheck{
 	{"group.share.retry.backoff.max.ms", withNode("7000", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.broker.sharedRecordsConfig("g").MaxBackoffMs, 7000)
 	})},
+	{"group.share.retry.duration.ms", withNode("7000", func(t *testing.T, n *testNode) {
+		mustEqual(t, n.broker.sharedRecordsConfig("g").RetryMs, 7000)
+	})},
 	{"group.share.delivery.count.limit", withNode("6", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.broker.sharedRecordsConfig("g").Deliveries, 6)
 	})},

@@ -85,12 +85,7 @@ func (b *brokerPart) sharedRecordsConfig(id string) share.GroupConfig {
 		MaxBackoffMs:  number("share.retry.backoff.max.ms"),
 		DelayMs:       number("share.delivery.delay.ms"),
 		Ordered:       config.KeepsKeyOrder(configs),
-	}
-	if settings.Ordered {
-		settings.RetryMs = number(config.RetryDurationKey)
-	}
-	if !image.HasOwnFormats() {
-		settings.MaxRanges = share.MaxKafkaRanges
+		RetryMs:       number(config.RetryDurationKey),
 	}
 
 	named, automatic := deadLetterSettings(image, effective, configs)

@@ -17,8 +17,6 @@ const (
 	// maxBlocked is the number of blocked records beyond which a partition reads no more keys. The coordinator stores up to 20 bytes for
 	// each, in one record of at most shard.MaxBatchBytes.
 	maxBlocked = 300_000
-	// MaxKafkaRanges is the number of stored ranges that Apache Kafka can still write as one record of its default size.
-	MaxKafkaRanges = 40_000
 	// blockedBytes is charged for each blocked record. It covers its offset, and its stored range in a coordinator, which has no budget
 	// of its own.
 	blockedBytes = 48
@@ -39,8 +37,6 @@ type backlog struct {
 // blockedTotals describes all backlogs of an index.
 type blockedTotals struct {
 	records int
-	// runs counts the stretches of consecutive offsets in each backlog. The coordinator stores at most one range after each.
-	runs int
 	// shown has the blocked offsets that are not hidden, because they were delivered before the group had an order.
 	shown map[int64]bool
 	// charged is what each account pays for the offsets.
@@ -59,22 +55,9 @@ func (t *blockedTotals) release(n int) {
 	}
 }
 
-// countRuns returns the number of stretches of consecutive offsets.
-func countRuns(offsets []int64) (runs int) {
-	for i, offset := range offsets {
-		if i == 0 || offset != offsets[i-1]+1 {
-			runs++
-		}
-	}
-	return runs
-}
-
 // block appends a record to a backlog, and reports whether it must be hidden. The entry's account must have been charged blockedBytes.
 func (r *records) block(b *backlog, e keyEntry) (hide bool) {
 	totals := &r.keys.blocked
-	if n := len(b.offsets); n == 0 || b.offsets[n-1]+1 != e.offset {
-		totals.runs++
-	}
 	b.offsets = append(b.offsets, e.offset)
 	totals.records++
 	totals.charged[e.account] += blockedBytes
@@ -127,9 +110,6 @@ func (x *keyIndex) shift(key uint64, b *backlog) (head keyEntry, wasHidden bool)
 	b.offsets = b.offsets[1:]
 	if b.shifted++; b.shifted > len(b.offsets) { // only the remaining offsets are charged
 		b.offsets, b.shifted = slices.Clone(b.offsets), 0
-	}
-	if len(b.offsets) == 0 || b.offsets[0] != head.offset+1 {
-		x.blocked.runs--
 	}
 	x.blocked.release(1)
 
@@ -248,9 +228,7 @@ func (x *keyIndex) removeBlocked(b *backlog, from, end int64, matches func(offse
 	}
 
 	x.blocked.release(j - i - len(kept))
-	x.blocked.runs -= countRuns(b.offsets)
 	b.offsets, b.shifted = slices.Concat(b.offsets[:i], kept, b.offsets[j:]), 0
-	x.blocked.runs += countRuns(b.offsets)
 	x.dropAhead(b)
 }
 

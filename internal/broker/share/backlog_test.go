@@ -20,16 +20,6 @@ func (w *leaderEnv) ranges() []offsetRange {
 	return w.l.openPartitions()[0].records.ranges
 }
 
-// storedRanges returns the number of ranges in which a coordinator would keep the state.
-func (w *leaderEnv) storedRanges() int {
-	synctest.Wait()
-	var list stateBatches
-	for _, b := range w.states.records {
-		list = list.merge(stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
-	}
-	return len(list)
-}
-
 func TestOtherKeysPassABacklogThatExceedsTheWindow(t *testing.T) {
 	withOrder(t, func(w *leaderEnv) {
 		w.c.Locks, w.c.BackoffMs = 3, 3_600_000
@@ -87,22 +77,6 @@ func TestBacklogIsReportedBeforeItStopsThePartition(t *testing.T) {
 		w.expect(a.tries(accepts(102)), "")
 		w.expectFindings(string(health.QueueWindowFull) + " at offset 1 of partition 0" +
 			string(health.QueueKeyBacklog) + " at offset 1 of partition 0")
-	})
-}
-
-func TestStoredRangesStayWithinTheLimitForKafka(t *testing.T) {
-	withOrder(t, func(w *leaderEnv) {
-		w.c.Locks, w.c.MaxRanges = 3, 40
-		w.produceKeys(strings.Repeat("a", 100) + strings.Repeat("ba", 100))
-		a := w.consumer("a")
-		w.expect(a.tries(), "0-0:1 100-100:1 ") // a burst takes only one range
-
-		for offset := int64(100); a.tries(accepts(offset)) != ""; {
-			offset += 2
-		}
-		if n := w.storedRanges(); n > 40 || n < 30 {
-			t.Errorf("%d ranges are stored, want nearly 40", n)
-		}
 	})
 }
 

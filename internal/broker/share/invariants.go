@@ -54,7 +54,7 @@ func (r *records) checkKeyOrder() error {
 		return nil
 	}
 
-	var blocked, runs, overdue int
+	var blocked, overdue int
 	for _, e := range index.entries {
 		if e.overdue {
 			overdue++
@@ -68,9 +68,9 @@ func (r *records) checkKeyOrder() error {
 		if err := r.checkBacklog(&e); err != nil {
 			return err
 		}
-		blocked, runs = blocked+e.blocks(), runs+countRuns(e.backlog.offsets)
+		blocked += e.blocks()
 	}
-	if blocked != index.blocked.records || runs != index.blocked.runs || overdue != index.overdue {
+	if blocked != index.blocked.records || overdue != index.overdue {
 		return errors.New("the totals of the keys are wrong")
 	}
 

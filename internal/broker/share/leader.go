@@ -81,8 +81,6 @@ type GroupConfig struct {
 	Ordered bool
 	// RetryMs is how long, with Ordered, a failing key's records are retried beyond Deliveries (share.retry.duration.ms).
 	RetryMs int64
-	// MaxRanges limits the stored ranges of an ordered partition, or is 0. See MaxKafkaRanges.
-	MaxRanges int
 
 	maxBlocked int // replaces the constant in tests
 }

@@ -250,20 +250,11 @@ func (x *keyIndex) windowSize(locks int64) int { return int(locks) + min(x.overd
 // room returns the number of records whose keys may be read next, which is 0 if a limit has been reached. It allows for twice the window.
 // Otherwise, a large batch would be decoded again whenever the window advances by a record.
 func (x *keyIndex) room(c *GroupConfig) int {
-	locks := int(c.Locks)
 	free := x.windowSize(c.Locks) - len(x.entries)
 	if free <= 0 || x.blocked.records > c.blockedLimit() {
 		return 0
 	}
-	if c.MaxRanges == 0 {
-		return free + locks
-	}
-
-	// A head may have a stored range of its own, and another after it. Waiting for some room avoids a read for each completed record.
-	if room := (c.MaxRanges-1-x.blocked.runs)/2 - len(x.entries); room >= min(locks, c.MaxRanges/100) {
-		return min(room, free+locks)
-	}
-	return 0
+	return free + int(c.Locks)
 }
 
 // stopped reports whether the next key is in a batch that could not be read.

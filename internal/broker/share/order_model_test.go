@@ -37,7 +37,7 @@ func TestRandomHistoriesKeepTheOrderAndSkipNothing(t *testing.T) {
 				m := &orderModel{leaderEnv: w, rng: rand.New(rand.NewPCG(seed, 0)), keys: map[int64]byte{}, delivered: map[int64]bool{}}
 				w.c.Locks, w.c.BackoffMs, w.c.DeadLetters = 2+m.rng.Int64N(20), m.rng.Int64N(2)*1000, true
 				w.c.RetryMs, w.c.Deliveries = m.rng.Int64N(2)*60_000, int16(2+m.rng.IntN(3))
-				w.c.maxBlocked, w.c.MaxRanges = 2+m.rng.IntN(40), m.rng.IntN(2)*(10+m.rng.IntN(40))
+				w.c.maxBlocked = 2 + m.rng.IntN(40)
 				m.join()
 				for range 150 {
 					m.step()

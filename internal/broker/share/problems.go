@@ -1,7 +1,6 @@
 package share
 
 import (
-	"cmp"
 	"errors"
 	"maps"
 	"math"
@@ -175,7 +174,7 @@ func (p *partition) problems(retentionMs func(topic string) int64) (all []health
 		if index.stopped() {
 			add(health.QueueKeysUnreadable, &index.unreadable.last)
 		}
-		if blocker, stuck := index.worstBlocker(); stuck >= cmp.Or(c.MaxRanges, c.blockedLimit())/backlogWarningDivisor {
+		if blocker, stuck := index.worstBlocker(); stuck >= c.blockedLimit()/backlogWarningDivisor {
 			add(health.QueueKeyBacklog, &blocker.offset)
 		}
 		if offset, endMs, ok := index.firstOverdue(c.policy()); ok {

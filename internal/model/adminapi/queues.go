@@ -46,8 +46,8 @@ type QueueStatus struct {
 	Archiving int64 `json:"archiving,omitempty"`
 	// DeadLetterTopic is where failed records go, or "" if they are dropped. The broker may not have created it yet.
 	DeadLetterTopic string `json:"deadLetterTopic,omitempty"`
-	// Blocked records wait for an earlier one with the same key. The leader knows only the keys of up to twice the window, and counts
-	// later records as Ready. BlockingOffset is the record that blocks the most, or nil if none does.
+	// Blocked records wait for an earlier one with the same key. The leader counts the records whose keys it has not read yet
+	// as Ready. BlockingOffset is the record that blocks the most, or nil if none does.
 	Blocked        int64  `json:"blocked,omitempty"`
 	BlockingOffset *int64 `json:"blockingOffset,omitempty"`
 	// Estimated is set if no fetch has reached the first delayed record. Delayed then assumes that timestamps increase.

@@ -144,7 +144,7 @@ func (c *call) waitLimit() (limit view.WaitLimit, _ error) {
 // queueConfigs are the configs that the page of a share group shows. Brokers omit those that Kafka lacks unless they are named.
 var queueConfigs = []string{
 	config.DeliveryOrderKey, "share.delivery.count.limit", "share.retry.backoff.ms", "share.retry.backoff.max.ms",
-	"share.record.lock.duration.ms", config.FailedRecordsKey, config.DeadLetterTopicKey,
+	"share.record.lock.duration.ms", config.RetryDurationKey, config.FailedRecordsKey, config.DeadLetterTopicKey,
 }
 
 // queue returns the number of records in each delivery state, for each partition of a share group.

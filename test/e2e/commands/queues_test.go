@@ -113,17 +113,18 @@ func TestStuckKeyCanBeSeen(t *testing.T) {
 	s := startQueue(t)
 	const alter = "brolga group alter workers --set share.delivery.order=key "
 	s.prints(alter+"--dry-run 2>&1 | grep -c Warning || true", "0")
-	s.exits(0, alter+"--set share.failed.records=drop --set share.retry.backoff.ms=0 --dry-run",
+	s.exits(0, alter+"--set share.failed.records=drop --set share.retry.backoff.ms=0 --set share.retry.duration.ms=0 --dry-run",
 		"a failing key's records would be dropped one after another.* no retry backoff")
-	s.run("brolga group alter workers --set share.retry.backoff.ms=1h --set share.partition.max.record.locks=100")
+	s.exits(0, "brolga group alter workers --set share.retry.duration.ms=1h --dry-run", "no effect, because the group does not keep keys")
+	s.run("brolga group alter workers --set share.retry.backoff.ms=1h")
 	s.prints(alter+"--dead-letter-topic dlq.jobs 2>&1 | grep -c Warning || true", "0")
 
 	s.failAll("workers", kgo.AckAccept, 3)
-	s.run("seq 150 | brolga produce jobs --key stuck")
+	s.run("seq 70000 | brolga produce jobs --key stuck")
 	s.failAll("workers", kgo.AckRelease, 1)
-	s.soonExits(0, "brolga group describe workers", "WAITING BLOCKED .* jobs 0 0 0 1 149 0 0 Offset 3 blocks the most records.")
-	s.exits(0, "brolga group describe workers --json", `"blocked": 149, "blockingOffset": 3,`)
-	s.soonExits(0, "brolga doctor || true", "Group workers receives no new records .* The most wait for offset 3 of partition 0.")
+	s.soonExits(0, "brolga group describe workers", "WAITING BLOCKED .* jobs 0 0 0 1 69999 0 0 Offset 3 blocks the most records.")
+	s.exits(0, "brolga group describe workers --json", `"blocked": 69999, "blockingOffset": 3,`)
+	s.soonExits(0, "brolga doctor || true", "In group workers, so many records of topic jobs wait .* The most wait for offset 3 of partition 0.")
 }
 
 func TestDeadLetterTopicThatCannotWork(t *testing.T) {

@@ -73,7 +73,7 @@ func TestOrderedQueueTutorial(t *testing.T) {
 	// The handler skips a repeated payment.
 	run("brolga produce payments --key bob --value first; brolga produce payments --key bob --value fourth")
 	waittest.Until(t, "the last payment is booked", func() bool { return strings.Contains(run("cat bob.txt"), "fourth") })
-	if got := words(run("cat bob.txt")); got != "bob first bob second bob third bob fourth" {
+	if got := words(run("cat bob.txt")); got != "bob first bob second bob third bob again bob fourth" {
 		t.Errorf("the ledger has %q", got)
 	}
 }

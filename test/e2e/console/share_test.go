@@ -39,12 +39,13 @@ func TestBlockedRecordsLinkToTheirBlocker(t *testing.T) {
 	w := newWorld(t, longLocks...)
 	harness.CreateTopic(t, w.broker.Address, "jobs", 1)
 	worker := harness.NewFranz(t, w.broker.Address)
-	setGroup(t, worker, "workers", "share.auto.offset.reset=earliest", "share.delivery.order=key",
-		"share.partition.max.record.locks=100")
-	for _, value := range append([]string{"the blocker"}, slices.Repeat([]string{"blocked"}, 120)...) { // more than the window
-		if err := worker.ProduceSync(t.Context(), &kgo.Record{Topic: "jobs", Key: []byte("k"), Value: []byte(value)}).FirstErr(); err != nil {
-			t.Fatal(err)
-		}
+	setGroup(t, worker, "workers", "share.auto.offset.reset=earliest", "share.delivery.order=key")
+	var records []*kgo.Record
+	for _, value := range append([]string{"the blocker"}, slices.Repeat([]string{"blocked"}, 60_000)...) { // enough for a finding
+		records = append(records, &kgo.Record{Topic: "jobs", Key: []byte("k"), Value: []byte(value)})
+	}
+	if err := worker.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
+		t.Fatal(err)
 	}
 	harness.NewFranz(t, w.broker.Address, kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs")).PollFetches(t.Context())
 	runBrowser(t, "share-order.test.mjs", w.env()...)

@@ -417,6 +417,26 @@ func TestAlertForDeadLettersWithoutCopies(t *testing.T) {
 	s.fires("BrolgaQueueDeadLettersUncopied")
 }
 
+func TestAlertsForAFailingKey(t *testing.T) {
+	s := alertSite(t, 1)
+	s.start("share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1")
+	s.brolga("topics --create --topic t")
+	s.brolga("group alter g --set share.auto.offset.reset=earliest --set share.delivery.order=key --set share.retry.backoff.ms=0")
+	var records []*kgo.Record
+	for range 70_000 {
+		records = append(records, &kgo.Record{Topic: "t", Key: []byte("stuck")})
+	}
+	s.must(s.Client(t).ProduceSync(t.Context(), records...).FirstErr())
+	s.watch()
+
+	member := s.Client(t, kgo.ShareGroup("g"), kgo.ConsumeTopics("t"))
+	s.every(10*time.Millisecond, func() {
+		member.PollFetches(t.Context()).EachRecord(func(r *kgo.Record) { r.Ack(kgo.AckRelease) })
+		_ = member.FlushAcks(t.Context()) // fails when the test ends
+	})
+	s.firesWithin(3*time.Minute, "BrolgaQueueAttemptsUsed", "BrolgaQueueKeyBacklog")
+}
+
 func TestAlertForUnreadableKeys(t *testing.T) {
 	s := alertSite(t, 1)
 	s.start("share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1")

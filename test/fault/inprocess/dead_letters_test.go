@@ -24,7 +24,7 @@ func TestBrokersNeedNoACLsForDeadLetters(t *testing.T) {
 		c.CreateTopic("jobs", partitions)
 		producer := c.Client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
 		for partition := range int32(partitions) {
-			c.noError(producer.ProduceSync(ctx, &kgo.Record{Topic: "jobs", Partition: partition, Value: []byte("secret")}).FirstErr())
+			c.noError(producer.ProduceSync(ctx, &kgo.Record{Topic: "jobs", Partition: partition, Value: []byte("job")}).FirstErr())
 		}
 
 		// Clients and brokers are all anonymous, so these are the permissions of both.
@@ -43,7 +43,7 @@ func TestBrokersNeedNoACLsForDeadLetters(t *testing.T) {
 			defer c.runWorker(group, "jobs", func(*kgo.Record) bool { return false })()
 
 			reader := c.Client(kgo.ConsumeTopics("dlq." + group))
-			c.awaitLetters(reader, partitions, "")
+			c.awaitLetters(reader, partitions, "job") // copied, because everybody may read the topic jobs
 			if copies := len(c.newestImage().TopicByName("dlq." + group).Partition(0).Replicas); copies != 3 {
 				t.Errorf("the dead-letter topic has %d replicas, want as many as its source", copies)
 			}

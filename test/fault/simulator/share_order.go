@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/test/framework/history"
 )
 
-// orderedLocks is the in-flight window of ordered runs. It is small, so that blocked records fill it.
+// orderedLocks is the in-flight window of ordered runs. It is small, so that keys are read in many steps.
 const orderedLocks = 30
 
 // orderKey returns the key of a value that would have none in other runs. In ordered runs, most have one of a few keys.

@@ -75,7 +75,7 @@ func (a Admin) GroupWarnings(
 			warn("Without a dead-letter topic, a failing key's records would be dropped one after another. " +
 				"The brokers provide one if share.failed.records is keep and the feature share.version is at least 2.")
 		}
-		if group.number(backoffKey) == 0 {
+		if group.number(backoffKey) == 0 && group.number(config.RetryDurationKey) == 0 {
 			warn("With no retry backoff, a failing key's records would use up their attempts at once. Raise " + backoffKey + ".")
 		}
 	}
@@ -126,6 +126,8 @@ func (a Admin) whyNoEffect(ctx context.Context, group changedGroup, key string) 
 		return "the group has no retry backoff. Raise " + backoffKey + "."
 	case key == maxBackoffKey && group.number(key) < group.number(backoffKey):
 		return "it is below " + backoffKey + ", which is the shortest wait. Raise the maximum, or lower the backoff."
+	case key == config.RetryDurationKey && !config.KeepsKeyOrder(group.configs):
+		return "the group does not keep keys in order. Set " + config.DeliveryOrderKey + "=key, or raise share.delivery.count.limit."
 	case (copies || keeps) && a.lacksDeadLetters(ctx):
 		return shareVersionTooLow
 	case copies && group.dropsRecords():

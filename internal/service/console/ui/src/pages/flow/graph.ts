@@ -38,6 +38,8 @@ const labels: Record<string, string> = {
   queue_records_dropped: "drops records",
   queue_dead_letters_waiting: "dead letters wait",
   queue_dead_letters: "dead letters",
+  queue_attempts_used: "key keeps failing",
+  queue_key_backlog: "key backlog",
   queue_window_full: "window full",
   queue_keys_unreadable: "unreadable keys",
   table_blocked: "table blocked",

@@ -16,6 +16,7 @@ const keys = {
   attempts: "share.delivery.count.limit",
   backoff: "share.retry.backoff.ms",
   maxBackoff: "share.retry.backoff.max.ms",
+  duration: "share.retry.duration.ms",
   lock: "share.record.lock.duration.ms",
   failed: "share.failed.records",
   topic: "errors.deadletterqueue.topic.name",
@@ -27,6 +28,7 @@ const amounts = [
   { key: keys.lock, label: "Lock duration", hint: "How long a member may hold a record" },
   { key: keys.backoff, label: "Retry backoff", hint: "Wait before the first retry; 0 for none" },
   { key: keys.maxBackoff, label: "Maximum backoff", hint: "The backoff doubles up to this" },
+  { key: keys.duration, label: "Retry duration", hint: "With key order, how long a failing key outlasts its attempts" },
 ];
 
 const unitOf = (key: string) => (key.endsWith(".ms") ? "ms" : undefined);
@@ -56,6 +58,7 @@ export function QueueSettings({ queue }: { queue: Queue }) {
         known && ["Order", configs[keys.order] === "key" ? "by key" : "none"],
         known && ["Attempts", textOf(configs, keys.attempts)],
         known && ["Retry backoff", backoffText(configs)],
+        configs[keys.order] === "key" && keys.duration in configs && ["Retry duration", textOf(configs, keys.duration)],
         known && ["Lock duration", textOf(configs, keys.lock)],
         (known || Boolean(queue.deadLetters)) && ["Dead-letter topic", <DeadLetterTopic queue={queue} />],
       ]}
