@@ -23,6 +23,7 @@ type dataDir struct {
 	brokerEpoch int64                 // epoch in the clean shutdown file, or UnknownBrokerEpoch
 	previous    *incarnation          // incarnation of the previous process, or nil if unknown
 	machine     string                // result of Config.Machine
+	rebooted    bool                  // the machine has restarted since the directory was last written; see checkRebooted
 	files       string                // file identity of meta.properties, used to detect copied directories; "" if unknown
 	replaced    bool                  // files were deleted or restored since the previous process; see checkReplaced
 	foreign     bool                  // the checkpoints have no checksum, so Kafka was the last to use the directory

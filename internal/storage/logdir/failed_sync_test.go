@@ -126,6 +126,42 @@ func TestOnlyAStartThatMayFollowAFailedSyncRewritesRecords(t *testing.T) {
 	}
 }
 
+func TestRebootProvesNothingAfterAStartThatEndedBeforeItRegistered(t *testing.T) {
+	t.Parallel()
+	w := newTestEnv(t)
+	w.cfg.Machine = func(string) string { return "first 8:1" }
+	d, _ := w.openJournaled()
+	w.must(d.Registered(1, true))
+	w.close(d, false)
+	w.loseUnsynced()
+
+	// The first start after the reboot fails to sync what it has replayed, and is killed before it can react.
+	w.cfg.Machine = func(string) string { return "second 8:1" }
+	var killed atomic.Bool
+	w.fs = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, name string) error {
+		if killed.Load() {
+			return syscall.EIO
+		}
+		if op == vfstest.OpSync && strings.HasSuffix(name, ".log") {
+			killed.Store(true)
+			return vfstest.ErrWriteback
+		}
+		return nil
+	})
+	if _, err := Open(w.cfg, w.fs, w.now); !errors.Is(err, vfstest.ErrWriteback) {
+		t.Fatalf("a start on the failing disk returned %v, want the injected error", err)
+	}
+
+	w.fs = vfstest.NewErrorFS(w.mem, func(vfstest.Op, string) error { return nil })
+	d = w.open()
+	if epoch := d.PreviousBrokerEpoch(); epoch != 1 {
+		t.Errorf("the previous broker epoch is %d, want 1", epoch)
+	}
+	w.close(d, true)
+	w.loseUnsynced()
+	w.end(w.open(), tp("t", 0), 6)
+}
+
 func TestFullCopyOnWriteDiskStillRecovers(t *testing.T) {
 	t.Parallel()
 	w := newTestEnv(t)

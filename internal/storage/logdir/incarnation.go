@@ -88,18 +88,23 @@ func (d *Dirs) Registered(epoch int64, fsync bool) error {
 		if dir.offline() {
 			continue
 		}
-		b, err := json.Marshal(incarnation{
+		err := d.writeIncarnation(dir, incarnation{
 			Version: 1, BrokerEpoch: epoch, Machine: dir.machine, Files: dir.files, Fsync: fsync, CrashesMs: d.crashesOf(dir),
 		})
-		if err == nil {
-			err = vfs.WriteFileAtomic(d.fs, filepath.Join(dir.path, incarnationName), b)
-		}
 		if err != nil {
 			d.fail(dir, err)
 			errs = append(errs, err)
 		}
 	}
 	return errors.Join(errs...)
+}
+
+func (d *Dirs) writeIncarnation(dir *dataDir, content incarnation) error {
+	b, err := json.Marshal(content)
+	if err != nil {
+		return err
+	}
+	return vfs.WriteFileAtomic(d.fs, filepath.Join(dir.path, incarnationName), b)
 }
 
 // SetBrokerEpoch sets the epoch for the clean-shutdown file.
@@ -147,6 +152,20 @@ func (dd *dataDir) syncedAcks() bool { return dd.previous != nil && dd.previous.
 // sameBoot reports whether the machine is known to have kept running since the previous process registered.
 func (dd *dataDir) sameBoot() bool {
 	return dd.previous != nil && dd.previous.Machine != "" && dd.previous.Machine == dd.machine
+}
+
+// checkRebooted detects a reboot, and removes its proof from the incarnation file before any log is written. If this process ends before
+// it registers, the next one would otherwise conclude that everything that it can read is on the disk.
+func (d *Dirs) checkRebooted(dir *dataDir) error {
+	if dir.previous == nil || !vfs.Rebooted(dir.previous.Machine, dir.machine) {
+		return nil
+	}
+
+	dir.rebooted, dir.previous.Machine = true, ""
+	if d.writeIncarnation(dir, *dir.previous) != nil { // the disk may be full
+		return d.removeIncarnation(dir)
+	}
+	return nil
 }
 
 // checkReplaced detects whether files in dir were deleted or restored from a copy, which invalidates its clean shutdown

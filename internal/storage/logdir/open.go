@@ -23,7 +23,7 @@ import (
 func Open(cfg Config, fsys vfs.FS, now func() int64) (*Dirs, error) {
 	d := newDirs(cfg, fsys, now)
 	d.openedMs = now()
-	if err := d.openAll(d.findLogs, d.checkReplaced, d.recoverLogs); err != nil {
+	if err := d.openAll(d.findLogs, d.checkReplaced, d.checkRebooted, d.recoverLogs); err != nil {
 		d.unlockAll()
 		return nil, err
 	}
@@ -246,7 +246,7 @@ func (d *Dirs) openLog(part *partition, journaled *journal.Contents) error {
 		CleanShutdown:  part.dir.clean,
 		Adopt:          part.dir.foreign,
 		SyncedAcks:     part.dir.syncedAcks() && !part.dir.sameBoot(),
-		Rebooted:       part.dir.previous != nil && vfs.Rebooted(part.dir.previous.Machine, part.dir.machine),
+		Rebooted:       part.dir.rebooted,
 	}, journaled)
 	if err == nil && d.cfg.Replicated && !log.Unused() {
 		err = log.Load() // verifies the tail now; see Config.Replicated

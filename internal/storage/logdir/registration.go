@@ -1,12 +1,6 @@
 package logdir
 
-import (
-	"encoding/json"
-	"errors"
-	"path/filepath"
-
-	"github.com/brolga-io/brolga/internal/base/vfs"
-)
+import "errors"
 
 // Registering durably records the incarnation ID with which this process is about to register, and returns the ID to
 // use. A process may crash after the controller has assigned its epoch but before Registered has saved it. It has
@@ -34,11 +28,7 @@ func (d *Dirs) Registering(incarnationID UUID) (UUID, error) {
 		}
 		claim.Registering = FormatID(incarnationID)
 
-		b, err := json.Marshal(claim)
-		if err == nil {
-			err = vfs.WriteFileAtomic(d.fs, filepath.Join(dir.path, incarnationName), b)
-		}
-		if err != nil {
+		if err := d.writeIncarnation(dir, claim); err != nil {
 			d.fail(dir, err)
 			errs = append(errs, err)
 		}
