@@ -37,8 +37,11 @@ func (h *handover) run(req *adminapi.MirrorChange, groups groupStates) {
 	only, _ := newFilter(req.Topics) // selectTopics has checked them
 
 	var configs []controller.MirrorConfig
-	copies := map[string]*metadata.Topic{}
+	copies, moved := map[string]*metadata.Topic{}, map[string]*metadata.Topic{}
 	for t, mirrored := range reports.image.MirrorTopics(req.Name) {
+		if mirrored.State == metadata.MirrorStopping || mirrored.State == metadata.MirrorStopped {
+			moved[t.ID.String()] = t
+		}
 		if !mirrored.State.Copy() || !only.selects(t.Name) {
 			continue
 		}
@@ -58,7 +61,10 @@ func (h *handover) run(req *adminapi.MirrorChange, groups groupStates) {
 			continue
 		}
 
-		configs = append(configs, h.configsOf(name, g)...)
+		// The destination of a reverse mirror has run the groups before, so its configs are outdated copies of the source's. That ends once
+		// a group has moved with its first topic.
+		outdated := h.def.Reverse && (len(moved) == 0 || !g.MovesWith(moved))
+		configs = append(configs, h.configsOf(name, g, outdated)...)
 		for _, id := range sortedKeys(g.Starts) {
 			if g.Share && copies[id] != nil {
 				h.queues = append(h.queues, reports.queueOf(name, g, copies[id]))
@@ -72,19 +78,19 @@ func (h *handover) run(req *adminapi.MirrorChange, groups groupStates) {
 }
 
 // configsOf returns a group's configs, without a dead-letter topic that the connection file does not permit. It warns of that, and of the
-// configs that only this cluster sets.
-//
-// The destination of a reverse mirror has run the groups before, so its configs are outdated copies of the source's. They are overwritten,
-// or removed if the source no longer sets them.
-func (h *handover) configsOf(name string, g mirrorgroup.State) (configs []controller.MirrorConfig) {
+// configs that only this cluster sets. If those of this cluster are outdated, they are overwritten, or removed if the source no longer sets
+// them.
+func (h *handover) configsOf(name string, g mirrorgroup.State, outdated bool) (configs []controller.MirrorConfig) {
 	image := h.m.image.Load()
 	warn := func(reason string) { h.warnings = append(h.warnings, issue{Group: name, Reason: reason}) }
 
 	local := image.Config(metadata.GroupResource, name)
 	for _, key := range sortedKeys(local) {
+		// A dead-letter topic that is not mirrored never reached the source, so nobody has unset it there.
+		neverCopied := key == config.DeadLetterTopicKey && !image.MirrorState(local[key]).Attached()
 		switch _, set := g.Configs[key]; {
 		case set:
-		case h.def.Reverse && h.configsKnown:
+		case outdated && h.configsKnown && !neverCopied:
 			configs = append(configs, controller.MirrorConfig{Type: metadata.GroupResource, Name: name, Key: key, Overwrite: true, Unset: true})
 		default:
 			warn(fmt.Sprintf("this cluster's %s=%s stays, although the source is not known to set it", key, local[key]))
@@ -94,7 +100,7 @@ func (h *handover) configsOf(name string, g mirrorgroup.State) (configs []contro
 	if topic := g.Configs[config.DeadLetterTopicKey]; topic != "" {
 		file := h.m.newClient(identityOf(h.def))
 		unreadable := file.load() // after an error, it permits nothing
-		applies := h.def.Reverse || cmp.Or(local[config.DeadLetterTopicKey], topic) == topic
+		applies := outdated || cmp.Or(local[config.DeadLetterTopicKey], topic) == topic
 		if !file.topics.matches(topic) {
 			warn(g.OmitDeadLetterTopic(cmp.Or(textOf(unreadable), "the connection file does not permit that topic")))
 		} else if applies && image.TopicByName(topic) == nil {
@@ -104,7 +110,7 @@ func (h *handover) configsOf(name string, g mirrorgroup.State) (configs []contro
 
 	for _, key := range sortedKeys(g.Configs) {
 		configs = append(configs, controller.MirrorConfig{
-			Type: metadata.GroupResource, Name: name, Key: key, Value: g.Configs[key], Overwrite: h.def.Reverse,
+			Type: metadata.GroupResource, Name: name, Key: key, Value: g.Configs[key], Overwrite: outdated,
 		})
 	}
 	return configs

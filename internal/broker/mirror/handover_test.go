@@ -221,6 +221,44 @@ func TestReverseMirrorOverwritesGroupConfigs(t *testing.T) {
 	})
 }
 
+func TestReverseMirrorKeepsADeadLetterTopicThatWasNeverCopied(t *testing.T) {
+	forBothStops(t, func(s *scene, _, stop string) {
+		const letters = "errors.deadletterqueue.topic.name=dlq.mine"
+		s.dest.install(s.source.BootstrapServers(), "mirror.topics=t,u")
+		s.source.setStart("workers", "t", 1)
+		s.do(s.source, "kafka-configs --alter --group workers --add-config "+letters)
+		s.moveAll()
+		s.dest.expectGroupConfigs("", "workers")
+		s.do(s.source, reverseM)
+
+		s.do(s.source, stop)
+		s.source.expectGroupConfigs(letters, "workers")
+	})
+}
+
+func TestReverseMirrorOverwritesTheConfigsOfAGroupOnlyWithItsFirstTopic(t *testing.T) {
+	forBothStops(t, func(s *scene, _, stop string) {
+		s.source.setStart("both", "t", 1)
+		s.source.setStart("both", "u", 0)
+		s.source.setStart("later", "u", 0)
+		s.moveAll()
+		for _, group := range []string{"both", "later"} {
+			s.do(s.source, "brolga group alter "+group+" --set share.delivery.count.limit=2")
+			s.do(s.dest, "brolga group alter "+group+" --set share.delivery.count.limit=3")
+		}
+		s.do(s.source, reverseM)
+		s.see(s.source, "brolga mirror failover m --dry-run", "both[^\n]*may run again") // the start offsets have been recorded
+
+		s.do(s.source, stop+" --topics t")
+		s.source.expectGroupConfigs("share.delivery.count.limit=3", "both")
+		s.do(s.source, "brolga group alter both --set share.delivery.count.limit=9 --set share.delivery.order=key")
+
+		s.do(s.source, stop+" --topics u")
+		s.source.expectGroupConfigs("share.delivery.count.limit=9 share.delivery.order=key", "both")
+		s.source.expectGroupConfigs("share.delivery.count.limit=3", "later")
+	})
+}
+
 func TestReverseMirrorKeepsConfigsThatTheSourceHidesOrThisClusterRejects(t *testing.T) {
 	forBothStops(t, func(s *scene, plan, stop string) {
 		const configs = "share.delivery.count.limit=3"
