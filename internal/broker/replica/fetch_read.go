@@ -182,7 +182,7 @@ func (f *Fetch) readPart(result *FetchResult, responseBytes int) (more bool, err
 	}
 
 	// In a mirror's copy, an offset beyond the end is not out of range, because the source may have assigned it already.
-	if offset < result.LogStart || (offset > p.log.EndOffset() && !p.isCopy()) {
+	if offset < result.LogStart || (offset > p.log.EndOffset() && !p.IsCopy()) {
 		if offset > 0 {
 			result.Missed = max(0, result.LogStart-offset)
 		}

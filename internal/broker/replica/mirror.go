@@ -63,8 +63,8 @@ func markMirrored(c *topicConfig, img *metadata.Image, topic string) *topicConfi
 	return &marked
 }
 
-// isCopy reports whether the partition's offsets are assigned by another cluster.
-func (p *Partition) isCopy() bool {
+// IsCopy reports whether the partition's offsets are assigned by another cluster.
+func (p *Partition) IsCopy() bool {
 	m, ok := p.mirrored()
 	return ok && !m.Writable
 }

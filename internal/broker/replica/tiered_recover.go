@@ -253,7 +253,7 @@ func (p *Partition) resumeAt(epoch int32, remote *manifestPointer, state commitl
 	p.topic.set.log.Error("The new leader's log does not continue the remote log, because of an unclean election or lost files; "+
 		"resuming at the remote end offset. Any diverging records are preserved in .lost files", "topic", p.topic.Name,
 		"partition", p.number, "epoch", epoch, "localEndOffset", from, "remoteEndOffset", state.Offset, "lostFiles", kept)
-	if p.isCopy() {
+	if p.IsCopy() {
 		return nil // the mirror fetches the markers again
 	}
 	return p.report(p.abortOpenTransactions(epoch, state.Offset))

@@ -66,6 +66,26 @@ func TestDeletedRecordsCountAsDropped(t *testing.T) {
 	}
 }
 
+func TestIdlePositionInAStandbyDropsNothing(t *testing.T) {
+	t.Parallel()
+	withLeader(t, func(w *leaderEnv) {
+		w.produceKeys("abc")
+		a := w.consumer("a")
+		w.expect(a.tries(), "0-2:1 ")
+		w.expect(a.ack(ackRange{0, 2, accept}), "")
+		w.produceKeys("defgh")
+		w.produceKeys("ij")
+		w.restart()
+
+		w.source.copied.Store(true)
+		w.deleteBefore(8)
+		s, err := w.l.Status(testTopic, adminapi.Queue{Group: "g", Start: w.states.start})
+		if err != nil || s.Expired != 0 || s.Dropping {
+			t.Errorf("the status is %+v with the error %v, want no dropped records", s, err)
+		}
+	})
+}
+
 func TestRecordsThatWereDeletedBeforeThePositionDoNotCount(t *testing.T) {
 	t.Parallel()
 	withLeader(t, func(w *leaderEnv) {

@@ -30,6 +30,8 @@ type Source interface {
 	Log() *commitlog.Log
 	// DeletedTo returns the offset below which records are known to have been deleted on request, and not by retention.
 	DeletedTo() int64
+	// IsCopy reports whether a mirror copies the partition from another cluster.
+	IsCopy() bool
 	// Read returns whole batches from offset up to the exclusive offset end: at least one, and otherwise
 	// at most maxBytes. With committedOnly it also returns their aborted transactions. For records in remote storage,
 	// it may return errDownloading or errRemoteStorage. A batch that is known to be corrupt yields wire.CorruptMessage.

@@ -297,6 +297,7 @@ type fakeSource struct {
 	log         *commitlog.Log
 	failedReads atomic.Int32
 	deletedTo   atomic.Int64
+	copied      atomic.Bool
 	remoteTo    atomic.Int64 // the records below it are in an object store that is down
 
 	mu    sync.Mutex
@@ -314,6 +315,7 @@ func (s *fakeSource) Topic() string            { return topicName }
 func (s *fakeSource) Gone() bool               { return false }
 func (s *fakeSource) Log() *commitlog.Log      { return s.log }
 func (s *fakeSource) DeletedTo() int64         { return s.deletedTo.Load() }
+func (s *fakeSource) IsCopy() bool             { return s.copied.Load() }
 func (s *fakeSource) Sent(int)                 {}
 func (s *fakeSource) CheckFailedRead(*Records) { s.failedReads.Add(1) }
 

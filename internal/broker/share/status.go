@@ -23,7 +23,8 @@ func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueS
 		return nil, err
 	}
 
-	if queue.Start < logStart && l.existing(key) == nil {
+	// In a standby, a position is left from when the group ran here, and the group has completed the records elsewhere.
+	if queue.Start < logStart && l.existing(key) == nil && !source.IsCopy() {
 		l.openOvertaken(key, logStart)
 	}
 
