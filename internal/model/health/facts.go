@@ -65,8 +65,8 @@ var factFindings = map[Name]struct{ summary, remedy string }{
 		"If clients connect and then time out, correct advertised.listeners or the name's DNS record. " +
 			"Nothing needs to be done if only the clients can resolve the name, as is common with containers."},
 	OverriddenSetting: {"a stored setting of %s overrides a configuration file",
-		"Give all files the same value, or remove the key from them. To replace a stored value with that of the files, " +
-			"delete the cluster-wide default with kafka-configs."},
+		"Give all files the same value, or remove the key from them; log.durability=os must be in every broker's file. " +
+			"To replace a stored value with that of the files, delete the cluster-wide default with kafka-configs."},
 	IgnoredSetting: {"a dynamic config is stored but not applied on %s",
 		"If you need the setting, put it in the broker's configuration file and restart the broker. " +
 			"Then remove it from the broker or from the cluster-wide defaults with kafka-configs --delete-config."},
