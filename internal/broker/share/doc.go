@@ -29,6 +29,7 @@
 //	reject or limit   dead_letters.go  the record is complete once its letter (dead_letter_batch.go) is stored
 //	retention         deleted.go       incomplete records that are no longer in the log count as dropped
 //	no member         resume.go        the coordinator reminds a new leader of the letters that are left
+//	restore, mirror   progress.go      the copy of a partition gets its completed ranges
 //
 // # Invariants
 //

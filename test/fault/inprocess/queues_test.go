@@ -252,3 +252,22 @@ func TestRetentionDropsTheJobsOfAStoppedQueue(t *testing.T) {
 		h.await(health.QueueRecordsDropped, "Group workers dropped records of topic jobs, because retention deleted them")
 	})
 }
+
+// Without a console, doctor's own request for the status is what makes the leader notice the loss.
+func TestFirstDoctorReportsJobsThatRetentionHasDropped(t *testing.T) {
+	t.Parallel()
+	Run(t, 1, 3, append(smallShareState, "log.retention.check.interval.ms=1000"), func(c *Cluster) {
+		c.CreateTopic("jobs", 1, "retention.ms=120000")
+		c.configureQueue("workers")
+		c.fill("jobs", 1)
+		stop := c.runWorker("workers", "jobs", func(*kgo.Record) bool { return true })
+		time.Sleep(15 * time.Second)
+		stop()
+
+		c.fill("jobs", 100)
+		time.Sleep(3 * time.Minute)
+		if report := (&healthObserver{c: c}).diagnose(); report.Find(health.QueueRecordsDropped) == nil {
+			t.Errorf("doctor reports %+v, want the dropped records", report.Findings)
+		}
+	})
+}

@@ -33,6 +33,10 @@ func (s *Sampler) Diagnose(ctx context.Context) health.Observations {
 		s.AwaitRefresh(ctx, s.Meta) // the metadata may have come from the isolated broker
 	}
 
+	if s.Groups.Newest.Load().hasExpiredJobs() {
+		s.AwaitRefresh(ctx, s.Probes) // a leader may have noticed them only when it was asked for the status
+	}
+
 	if topics := s.Health().UnderReplicatedTopics(); len(topics) > 0 {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()

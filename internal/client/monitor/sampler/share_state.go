@@ -150,6 +150,21 @@ func (g *Group) DeadLetterTopic() string {
 	return ""
 }
 
+// hasExpiredJobs reports whether retention has deleted incomplete records of any share group. groups may be nil.
+func (groups *Groups) hasExpiredJobs() bool {
+	if groups == nil {
+		return false
+	}
+	for _, g := range groups.Groups {
+		for _, c := range g.Commits {
+			if c.Queue != nil && c.Queue.Expired > 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // addQueues asks the partition leaders for the status of the share partitions whose offsets have just been fetched.
 func (s *Sampler) addQueues(ctx context.Context, groups *Groups, names []string) {
 	meta := s.Meta.Newest.Load()
