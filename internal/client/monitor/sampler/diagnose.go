@@ -33,10 +33,6 @@ func (s *Sampler) Diagnose(ctx context.Context) health.Observations {
 		s.AwaitRefresh(ctx, s.Meta) // the metadata may have come from the isolated broker
 	}
 
-	if s.Groups.Newest.Load().hasExpiredJobs() {
-		s.AwaitRefresh(ctx, s.Probes) // a leader may have noticed them only when it was asked for the status
-	}
-
 	if topics := s.Health().UnderReplicatedTopics(); len(topics) > 0 {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
@@ -53,6 +49,8 @@ func (s *Sampler) Diagnose(ctx context.Context) health.Observations {
 	if b := s.Blocked.Newest.Load(); b != nil && b.undecided && len(observed.Blocked.Value) == 0 {
 		observed.Blocked.Hidden = true
 	}
+
+	observed.Queues.Value = s.Groups.Newest.Load().addExpiredJobs(observed.Queues.Value)
 
 	reported := s.ReportedWaits(ctx, s.Groups.Newest.Load())
 	observed.GroupsUnwatched, observed.GroupsTruncated = reported.Unwatched, reported.Truncated

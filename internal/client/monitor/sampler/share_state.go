@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/monitor/healthcheck"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -150,19 +151,23 @@ func (g *Group) DeadLetterTopic() string {
 	return ""
 }
 
-// hasExpiredJobs reports whether retention has deleted incomplete records of any share group. groups may be nil.
-func (groups *Groups) hasExpiredJobs() bool {
+// addExpiredJobs adds the groups whose jobs retention has just deleted to the problems that the brokers have reported. A leader may notice
+// such a loss only when it is asked for the status. groups may be nil.
+func (groups *Groups) addExpiredJobs(problems []health.QueueProblem) []health.QueueProblem {
 	if groups == nil {
-		return false
+		return problems
 	}
-	for _, g := range groups.Groups {
-		for _, c := range g.Commits {
-			if c.Queue != nil && c.Queue.Expired > 0 {
-				return true
+	for name, g := range groups.Groups {
+		for p, c := range g.Commits {
+			sameDrop := func(known health.QueueProblem) bool {
+				return known.Name == health.QueueRecordsDropped && known.Group == name && known.Topic == p.Topic
+			}
+			if c.Queue != nil && c.Queue.Dropping && c.Queue.Expired > 0 && !slices.ContainsFunc(problems, sameDrop) {
+				problems = append(problems, health.QueueProblem{Name: health.QueueRecordsDropped, Group: name, Topic: p.Topic, Reason: health.Expired})
 			}
 		}
 	}
-	return false
+	return problems
 }
 
 // addQueues asks the partition leaders for the status of the share partitions whose offsets have just been fetched.
