@@ -57,7 +57,7 @@ func (b *brokerPart) queueProblems() []health.QueueProblem {
 	slices.SortFunc(all, health.QueueProblem.Compare)
 	// One problem stands for all partitions of a topic, so that they do not crowd out those of other groups.
 	all = slices.CompactFunc(all, func(x, y health.QueueProblem) bool {
-		x.At, x.UntilMs = y.At, y.UntilMs
+		x.At, x.UntilMs, x.Others = y.At, y.UntilMs, y.Others
 		return x == y
 	})
 	return all[:min(len(all), adminapi.MaxReplicaProblems)]

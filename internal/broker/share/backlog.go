@@ -118,24 +118,28 @@ func (x *keyIndex) shift(key uint64, b *backlog) (head keyEntry, wasHidden bool)
 	return head, wasHidden
 }
 
-// countBlocked returns the number of blocked records at or after an offset. It first updates the index, because the successors of
-// complete records would otherwise still count.
-func (r *records) countBlocked(from int64) (n int64) {
+// countBlocked returns the number of blocked records at or after an offset that are hidden, and that the ranges show as available. It first
+// updates the index, because the successors of complete records would otherwise still count.
+func (r *records) countBlocked(from int64) (hidden, shown int64) {
 	if r.keys == nil {
-		return 0
+		return 0, 0
 	}
 
 	r.updateKeys()
 	for _, b := range r.keys.backlogs {
 		before, _ := slices.BinarySearch(b.offsets, from)
-		n += int64(len(b.offsets) - before)
+		hidden += int64(len(b.offsets) - before)
 	}
-	for offset := range r.keys.blocked.shown { // the ranges account for these
-		if offset >= from {
-			n--
+	for offset := range r.keys.blocked.shown {
+		if offset < from {
+			continue
+		}
+		hidden--
+		if r.ranges[r.find(offset)].state == available {
+			shown++
 		}
 	}
-	return n
+	return hidden, shown
 }
 
 // hidden returns the number of records that the ranges show as complete although they are not.

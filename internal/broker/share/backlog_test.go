@@ -186,3 +186,20 @@ func TestRecordThatIsNotDueKeepsNoOtherFromItsTurn(t *testing.T) {
 		a.receives("3-3:1 ", time.Hour, time.Hour, accepts(2))
 	})
 }
+
+func TestRecordsThatWereDeliveredBeforeTheOrderCountAsBlocked(t *testing.T) {
+	withOrder(t, func(w *leaderEnv) {
+		w.c.Ordered, w.c.BackoffMs = false, 0
+		w.produceKeys("aaaa")
+		a := w.consumer("a")
+		w.expect(a.tries(), "0-3:1 ")
+		w.expect(a.ack(ackRange{0, 3, release}), "")
+
+		w.c.Ordered = true
+		w.expect(a.tries(), "0-0:2 ")
+		s, err := w.l.Status(testTopic, adminapi.Queue{Group: "g"})
+		if err != nil || s.Ready != 0 || s.Blocked != 3 {
+			t.Errorf("the status is %+v with the error %v, want 3 blocked records and no ready one", s, err)
+		}
+	})
+}

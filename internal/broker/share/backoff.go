@@ -24,6 +24,7 @@ func jitter(waitMs, seed int64) int64 {
 func (r *records) retry(s *offsetRange, nowMs int64, p policy, how ending) {
 	if r.keys != nil && p.retryMs > 0 {
 		if endMs, retried := r.keys.noteFailure(s, nowMs, p); retried {
+			s.ending = how // for endRetries
 			r.retryOverdue(s, nowMs, endMs, p)
 			return
 		}

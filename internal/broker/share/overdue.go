@@ -17,6 +17,10 @@ const (
 	manyOverdue = 1000
 	// minOverdueWaitMs keeps a record that kills its member, or a group without a backoff, from spinning for a day.
 	minOverdueWaitMs = 1000
+	// overdueCheckMs is how often a partition with overdue records looks for those whose retries have ended.
+	overdueCheckMs = 1000
+	// lastAttemptMs is how long a record whose time is up waits for a member to make a last attempt.
+	lastAttemptMs = 5000
 	// maxOverdueCount leaves room for one more delivery below the count of forgetOutcomes, which must outrank a stored dead letter.
 	maxOverdueCount = math.MaxInt16 - 2
 )
@@ -141,6 +145,40 @@ func (r *records) retryOverdue(s *offsetRange, nowMs, endMs int64, p policy) {
 	s.state, s.unwritten, s.count = waiting, false, min(s.count, maxOverdueCount)
 	s.deadlineMs = nowMs + max(min(jitter(p.backoff(s.count), nowMs+s.first), endMs-nowMs), minOverdueWaitMs)
 	r.deadlineMs = min(r.deadlineMs, s.deadlineMs)
+}
+
+// endRetries gives up the overdue records that no member holds, if their time is up or retention.bytes threatens them. Waiting for another
+// failure would let retention delete them without a letter, because the backoff may be long, and the members may have left.
+func (r *records) endRetries(nowMs int64, p policy, threatened func(offset int64) bool) (changed bool) {
+	if r.keys == nil || r.keys.overdue == 0 {
+		return false
+	}
+
+	r.updateKeys()
+	unsafe := true // until the first record that is safe, because later ones are safer
+	for _, e := range r.keys.entries {
+		if !e.overdue || (e.state != waiting && e.state != available) {
+			continue
+		}
+		if unsafe = unsafe && threatened(e.offset); unsafe || nowMs >= e.backlog.retries.endMs(p)+lastAttemptMs {
+			r.change(e.offset, e.offset, func(s *offsetRange) {
+				p.reject(s)
+				r.countIfDropped(s)
+			})
+			changed = true
+		}
+	}
+	if changed {
+		r.compact()
+	}
+	return changed
+}
+
+// threatened reports whether half of retention.bytes has been written after the segment of an offset. It performs no I/O.
+func (p *partition) threatened(offset int64) bool {
+	log := p.source.Log()
+	config := log.Config()
+	return config.Delete && config.RetentionBytes >= 0 && log.BytesAfter(offset) >= config.RetentionBytes/2
 }
 
 // firstOverdue returns the overdue record whose retries end first. ok is false if there is none.

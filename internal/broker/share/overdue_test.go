@@ -27,7 +27,7 @@ func withRetries(t *testing.T, f func(w *leaderEnv)) {
 
 func (w *leaderEnv) retain(ms, bytes int64) {
 	config := commitlog.DefaultConfig()
-	config.RetentionMs, config.RetentionBytes = ms, bytes
+	config.RetentionMs, config.RetentionBytes, config.SegmentMs = ms, bytes, math.MaxInt64
 	w.source.log.SetConfig(&config)
 }
 
@@ -143,15 +143,44 @@ func TestOverdueRecordWaitsAfterADisconnectAndIsDeliveredOnceMoreByKafka(t *test
 		if stored := w.states.records[0]; state(stored.DeliveryState) != available || stored.DeliveryCount != 1 {
 			t.Errorf("the record is stored as %+v, want available after one delivery", stored)
 		}
-
-		// The key's time goes on while the group has no members.
-		time.Sleep(2 * time.Hour)
-		a := w.waiter("a")
-		w.expect(a.poll(), "0-0:6 ")
-		if _, deliveries, _ := a.failUntilDead(0); deliveries != 0 {
-			t.Errorf("the record was delivered %d more times", deliveries)
-		}
 	})
+}
+
+func TestRetriesEndWithoutAnotherDelivery(t *testing.T) {
+	for name, end := range map[string]func(w *leaderEnv){
+		"the time is up":        func(*leaderEnv) { time.Sleep(time.Hour) },
+		"the duration is unset": func(w *leaderEnv) { w.c.RetryMs = 0 },
+		"retention.bytes": func(w *leaderEnv) {
+			config := commitlog.DefaultConfig()
+			config.SegmentBytes, config.RetentionBytes = 1000, 4000
+			w.source.log.SetConfig(&config)
+			for range 3 {
+				b := batch.NewBuilder(batch.NoProducer())
+				b.Append(wallMs(), []byte("a"), make([]byte, 900))
+				w.appendBatch(b.Build(nil))
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withRetries(t, func(w *leaderEnv) {
+				w.produceKeys("a")
+				a := w.waiter("a")
+				w.expect(a.poll(), "0-0:1 ")
+				w.expect(a.poll(releases(0)), "0-0:2 ")
+				w.expect(a.ack(releases(0)), "")
+				if err := a.close(); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(time.Minute)
+				w.expect(fmt.Sprint(w.dead.count()), "0")
+
+				synctest.Wait()
+				end(w)
+				time.Sleep(2 * overdueCheckMs * time.Millisecond)
+				w.expect(fmt.Sprint(w.dead.count()), "1")
+			})
+		})
+	}
 }
 
 func TestRetriesEndBeforeRetentionCanDeleteTheRecord(t *testing.T) {

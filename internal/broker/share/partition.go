@@ -140,7 +140,8 @@ func (p *partition) recordCounts() (held, blocked int64, ok bool) {
 	if p.records == nil {
 		return 0, 0, false
 	}
-	return p.records.count(acquired), p.records.countBlocked(0), true
+	hidden, shown := p.records.countBlocked(0)
+	return p.records.count(acquired), hidden + shown, true
 }
 
 // config returns a copy of the group's current settings, which the caller may modify.
@@ -246,6 +247,9 @@ func (p *partition) setAlarmLocked() {
 	if b := p.delay.blocker; b != nil {
 		deadlineMs = min(deadlineMs, p.leader.nowMs()+p.remainingLocked(b))
 	}
+	if index := p.records.keys; index != nil && index.overdue > 0 {
+		deadlineMs = min(deadlineMs, p.leader.nowMs()+overdueCheckMs)
+	}
 	if deadlineMs >= p.alarmMs {
 		return
 	}
@@ -259,7 +263,8 @@ func (p *partition) setAlarmLocked() {
 	}
 }
 
-// expire releases the records whose acquisition locks have expired, and wakes a fetch for those whose wait has ended.
+// expire releases the records whose acquisition locks have expired, wakes a fetch for those whose wait has ended, and ends the retries of
+// overdue ones.
 func (p *partition) expire() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -277,8 +282,12 @@ func (p *partition) expire() {
 		p.wakeLocked(nil)
 	}
 
-	if p.records.expire(now, p.config().policy()) {
+	rules := p.config().policy()
+	if p.records.expire(now, rules) {
 		p.leader.opts.Metrics.LockTimeouts.Inc()
+		p.changedLocked()
+	}
+	if p.records.endRetries(now, rules, p.threatened) {
 		p.changedLocked()
 	}
 

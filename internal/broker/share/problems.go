@@ -179,7 +179,8 @@ func (p *partition) problems(retentionMs func(topic string) int64) (all []health
 		}
 		if offset, endMs, ok := index.firstOverdue(c.policy()); ok {
 			add(health.QueueAttemptsUsed, &offset)
-			all[len(all)-1].UntilMs = p.leader.opts.Runtime.WallMs() + max(endMs-p.leader.nowMs(), 0)
+			problem := &all[len(all)-1]
+			problem.UntilMs, problem.Others = p.leader.opts.Runtime.WallMs()+max(endMs-p.leader.nowMs(), 0), index.overdue-1
 		}
 	}
 	if ms := retentionMs(topic); c.DelayMs > 0 && ms >= 0 && ms <= c.DelayMs {

@@ -55,7 +55,8 @@ func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueS
 			next = max(r.deliveredEnd(), from)
 			if blocker := p.delay.blocker; blocker != nil && blocker.last >= from && p.remainingLocked(blocker) > 0 {
 				next, blocked = max(blocker.first, from), true
-				status.Delayed = r.offered(next, end) + r.countBlocked(next)
+				hidden, _ := r.countBlocked(next)
+				status.Delayed = r.offered(next, end) + hidden
 			}
 		}
 		p.mu.Unlock()
@@ -97,8 +98,9 @@ func (r *records) deliveredEnd() int64 {
 
 // describe sets the counts that do not depend on the delay. [start, end) are the readable offsets.
 func (r *records) describe(s *adminapi.QueueStatus, c *GroupConfig, start, end int64) {
-	s.Blocked = r.countBlocked(start) // first, because it may reveal records
-	s.Ready = r.offered(start, end) + s.Blocked
+	hidden, shown := r.countBlocked(start) // first, because it may reveal records
+	s.Blocked = hidden + shown
+	s.Ready = r.offered(start, end) + hidden
 	s.InFlight = r.count(acquired)
 	s.Retrying = r.count(waiting)
 	s.Archiving = r.count(archiving)

@@ -37,8 +37,10 @@ type QueueProblem struct {
 	// At is set only for a group that keeps keys in order. For QueueWindowFull and QueueKeyBacklog, it is the record that blocks the most
 	// others, and for QueueKeysUnreadable the last one of the batch.
 	At Record `json:"at,omitzero"`
-	// UntilMs is set only for QueueAttemptsUsed. It is the Unix time at which the retries of the record At end.
+	// UntilMs and Others are set only for QueueAttemptsUsed. They are the Unix time at which the retries of the record At end, and the number
+	// of other such records in its partition.
 	UntilMs int64 `json:"untilMs,omitempty"`
+	Others  int   `json:"others,omitempty"`
 }
 
 // Record is the position of a record. The zero value stands for none.
@@ -80,10 +82,11 @@ var queueFindings = map[Name]struct{ predicate, cause, remedy string }{
 		"Records of topic %[2]s ran out of attempts in group %[1]s. Their dead letters are in topic %[5]s.",
 		"Find out why the members fail. Then send the records back with brolga redrive and the dead-letter topic, or from the console."},
 	QueueAttemptsUsed: {"kept retrying records that have used their attempts",
-		"In group %[1]s, %[4]s of topic %[2]s has used its attempts, and holds up its key. It is retried until %[6]s, and then dead-lettered.",
+		"In group %[1]s, %[4]s of topic %[2]s has used its attempts, and holds up its key. " +
+			"It is retried until %[6]s at the latest, and then dead-lettered.",
 		"Find out why the members fail. To give up such records sooner, lower the group's share.retry.duration.ms."},
 	QueueKeyBacklog: {"built up a large backlog behind a key",
-		"In group %[1]s, so many records of topic %[2]s wait for an earlier one with their key that other keys may soon have to wait too. " +
+		"In group %[1]s, so many records of topic %[2]s wait for an earlier one with their key that other keys may have to wait too. " +
 			"The most wait for %[4]s.",
 		backlogRemedy},
 	QueueWindowFull: {"filled the in-flight window with waiting records",
@@ -132,6 +135,9 @@ func (e *evaluation) checkQueues(problems []QueueProblem) {
 			topics = append(topics, p.Topic)
 			remedies = append(remedies, remedy)
 			cause = fmt.Sprintf(cause, p.Group, p.Topic, p.Reason, p.At, p.DeadLetterTopic, until)
+			if p.Others > 0 {
+				cause += fmt.Sprintf(" That partition has %d more like it.", p.Others)
+			}
 			causes = append(causes, strings.TrimSpace(cause+" "+p.Detail))
 		}
 		groups = distinct(groups)
