@@ -37,11 +37,8 @@ func (h *handover) run(req *adminapi.MirrorChange, groups groupStates) {
 	only, _ := newFilter(req.Topics) // selectTopics has checked them
 
 	var configs []controller.MirrorConfig
-	copies, moved := map[string]*metadata.Topic{}, map[string]*metadata.Topic{}
+	copies, outdated := map[string]*metadata.Topic{}, h.outdatedIn(reports.image)
 	for t, mirrored := range reports.image.MirrorTopics(req.Name) {
-		if mirrored.State == metadata.MirrorStopping || mirrored.State == metadata.MirrorStopped {
-			moved[t.ID.String()] = t
-		}
 		if !mirrored.State.Copy() || !only.selects(t.Name) {
 			continue
 		}
@@ -61,10 +58,7 @@ func (h *handover) run(req *adminapi.MirrorChange, groups groupStates) {
 			continue
 		}
 
-		// The destination of a reverse mirror has run the groups before, so its configs are outdated copies of the source's. That ends once
-		// a group has moved with its first topic.
-		outdated := h.def.Reverse && (len(moved) == 0 || !g.MovesWith(moved))
-		configs = append(configs, h.configsOf(name, g, outdated)...)
+		configs = append(configs, h.configsOf(name, g, outdated(g))...)
 		for _, id := range sortedKeys(g.Starts) {
 			if g.Share && copies[id] != nil {
 				h.queues = append(h.queues, reports.queueOf(name, g, copies[id]))
@@ -77,6 +71,18 @@ func (h *handover) run(req *adminapi.MirrorChange, groups groupStates) {
 	h.storeStarts()
 }
 
+// outdatedIn returns a test for whether this cluster's configs of a group are outdated copies of the source's. They are in the destination
+// of a reverse mirror, which has run the groups before, until the group has moved back with its first topic.
+func (h *handover) outdatedIn(image *metadata.Image) func(mirrorgroup.State) bool {
+	moved := map[string]*metadata.Topic{}
+	for t, mirrored := range image.MirrorTopics(h.def.Name) {
+		if mirrored.State == metadata.MirrorStopping || mirrored.State == metadata.MirrorStopped {
+			moved[t.ID.String()] = t
+		}
+	}
+	return func(g mirrorgroup.State) bool { return h.def.Reverse && (len(moved) == 0 || !g.MovesWith(moved)) }
+}
+
 // configsOf returns a group's configs, without a dead-letter topic that the connection file does not permit. It warns of that, and of the
 // configs that only this cluster sets. If those of this cluster are outdated, they are overwritten, or removed if the source no longer sets
 // them.
@@ -87,7 +93,7 @@ func (h *handover) configsOf(name string, g mirrorgroup.State, outdated bool) (c
 	local := image.Config(metadata.GroupResource, name)
 	for _, key := range sortedKeys(local) {
 		// A dead-letter topic that is not mirrored never reached the source, so nobody has unset it there.
-		neverCopied := key == config.DeadLetterTopicKey && !image.MirrorState(local[key]).Attached()
+		neverCopied := key == config.DeadLetterTopicKey && image.MirrorState(local[key]) == metadata.NotMirrored
 		switch _, set := g.Configs[key]; {
 		case set:
 		case outdated && h.configsKnown && !neverCopied:

@@ -47,7 +47,8 @@ func (m *Manager) SyncGroup(ctx context.Context, req adminapi.SyncMirrorGroup) (
 		h := &handover{m: m, def: def, dryRun: req.DryRun, early: true}
 		groups := groupStates{req.Group: recordedGroups(m.image.Load(), req.Name)[req.Group]}
 		h.readConfigs(op.source, groups)
-		h.adoptConfigs(h.configsOf(req.Group, groups[req.Group], def.Reverse))
+		g := groups[req.Group]
+		h.adoptConfigs(h.configsOf(req.Group, g, h.outdatedIn(m.image.Load())(g)))
 
 		result := commandResult{
 			Done: len(h.failed) == 0, Partial: len(h.failed) > 0, Obstacles: h.failed, Warnings: h.warnings,
