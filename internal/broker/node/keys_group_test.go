@@ -148,6 +148,9 @@ var groupKeys = []keyCheck{
 	{"group.share.retry.duration.ms", withNode("7000", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.broker.sharedRecordsConfig("g").RetryMs, 7000)
 	})},
+	{"group.share.isolation.level", withNode("read_uncommitted", func(t *testing.T, n *testNode) {
+		mustEqual(t, n.broker.sharedRecordsConfig("g").CommittedOnly, false)
+	})},
 	{"group.share.delivery.count.limit", withNode("6", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.broker.sharedRecordsConfig("g").Deliveries, 6)
 	})},

@@ -27,6 +27,11 @@
   brolga: A broker that loses contact with the controller quorum [serves only the partitions whose followers keep fetching](../operate/recovery.md#controller-failures), and `acks=1` waits for replication.
   kafka: It serves all its partitions as before.
   reason: Another broker may already lead its partitions.
+- name: acks-1-during-shutdown
+  section: Clusters
+  brolga: While a broker [shuts down](../operate/recovery.md#stopping-a-broker), `acks=1` waits up to a second for the in-sync followers.
+  kafka: It does not wait.
+  reason: The next leader would discard the acknowledged records that it lacks.
 - name: request-limits
   section: Clusters
   brolga: Requests have [additional size limits](limits.md#request-limits).
@@ -244,7 +249,7 @@
 - name: default-replication-factor
   section: Topics
   brolga: >-
-    If no node sets `default.replication.factor`, a new topic gets one replica per registered, uncordoned broker, up to three. DescribeConfigs reports that number. If only brokers set it, the highest value applies.
+    If no node sets `default.replication.factor`, a new topic gets one replica per registered, uncordoned broker, up to three. DescribeConfigs reports that number. In the 30 seconds after the first broker of a new cluster registers, such a creation waits until three have registered, or none has for three seconds. A single node with both roles does not wait. If only brokers set it, the highest value applies.
   kafka: >-
     The controller's value applies, and is 1 by default.
   reason: >-
