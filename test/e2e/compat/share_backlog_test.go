@@ -96,12 +96,18 @@ func (q *backlogQueue) startWorkers(t testing.TB) {
 	startWorkCommand(t, q.Fleet, handler.URL, 16)
 }
 
-// run has the workers complete healthy jobs, and returns the time and the broker's CPU time that it took.
-func (q *backlogQueue) run(t testing.TB, jobs int) (seconds, cpuSeconds float64) {
-	const cpu = "process_cpu_seconds_total"
-	before, began, want := harness.Scrape(t, q.metrics)[cpu], time.Now(), q.done.Load()+int64(jobs)
+// complete produces healthy jobs, and waits until the workers have completed them.
+func (q *backlogQueue) complete(t testing.TB, jobs int) {
+	want := q.done.Load() + int64(jobs)
 	q.produce(t, jobs, false)
 	waittest.Until(t, "the healthy jobs are done", func() bool { return q.done.Load() >= want })
+}
+
+// run returns the time and the broker's CPU time that complete takes.
+func (q *backlogQueue) run(t testing.TB, jobs int) (seconds, cpuSeconds float64) {
+	const cpu = "process_cpu_seconds_total"
+	before, began := harness.Scrape(t, q.metrics)[cpu], time.Now()
+	q.complete(t, jobs)
 	return time.Since(began).Seconds(), harness.Scrape(t, q.metrics)[cpu] - before
 }
 
@@ -144,7 +150,7 @@ func BenchmarkKeyOrderBacklog(b *testing.B) {
 	for _, q := range []*backlogQueue{control, stuck} {
 		q.prepare(b, blocked, q == stuck)
 		q.startWorkers(b)
-		q.run(b, jobsPerRun) // joining is not measured
+		q.complete(b, jobsPerRun) // joining is not measured
 	}
 
 	var cpu, rate, heap []float64
@@ -160,7 +166,7 @@ func BenchmarkKeyOrderBacklog(b *testing.B) {
 	stuck.Node(1).Kill()
 	restarted := time.Now()
 	stuck.Node(1).Start(b)
-	stuck.run(b, 1)
+	stuck.complete(b, 1)
 
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(time.Since(restarted).Seconds(), "resume-s")
