@@ -260,8 +260,8 @@ func (x *keyIndex) room(c *GroupConfig) int {
 // stopped reports whether the next key is in a batch that could not be read.
 func (x *keyIndex) stopped() bool { return x.unreadable != nil && x.next <= x.unreadable.last }
 
-// addKeys adds the records that were found from keyIndex.next up to end, and archives the offsets without one. Each entry has been charged its
-// size and blockedBytes, and addKeys releases what it does not need.
+// addKeys adds the records that were found from keyIndex.next up to end, and archives the offsets without one. Each entry has been charged
+// its size and blockedBytes, and addKeys releases what it does not need.
 func (r *records) addKeys(found []keyEntry, end int64) {
 	index := r.keys
 	gapStart := index.next

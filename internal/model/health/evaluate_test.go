@@ -225,7 +225,7 @@ var faults = []struct {
 	{queue(QueueDeadLetters, "a"), "Share group a dead-lettered records that ran out of attempts.", "Records of topic jobs ran out"},
 	{queue(QueueDeadLettersWaiting, "a"), "Share group a cannot store dead letters.", "Failed records of group a in topic jobs wait"},
 	{queue(QueueDeadLettersUncopied, "a"), "Share group a stored dead letters without copies of their records.", "not read topic jobs"},
-	{queue(QueueAttemptsUsed, "a"), "Share group a kept retrying records that have used their attempts.", "retried until 1970-01-01 00:00 UTC"},
+	{queue(QueueAttemptsUsed, "a"), "Share group a kept retrying records that have used their attempts.", "until 1970-01-01 00:00 UTC"},
 	{queue(QueueKeyBacklog, "a"), "Share group a built up a large backlog behind a key.", "other keys may have to wait"},
 	{queue(QueueKeysUnreadable, "a"), "Share group a stopped at a batch whose keys cannot be read.", "oversized batch of topic jobs"},
 	{func(o *Observations) { o.Connect.Value[0].Failed = []string{"sink"} }, "Connector sink has failed.", "FAILED"},

@@ -8,8 +8,8 @@ import (
 )
 
 // ExposingACL returns an ACL because of which somebody might be able to read the topic copies without being allowed to read the topic
-// source, or nil if nobody can. It errs on the side of returning one. That is an ALLOW on copies that source lacks, or a DENY on source that
-// copies lacks. If allowIfNoACL opens copies to everyone, it is an ALLOW without a resource name.
+// source, or nil if nobody can. It errs on the side of returning one. That is an ALLOW on copies that source lacks, or a DENY on source
+// that copies lacks. If allowIfNoACL opens copies to everyone, it is an ALLOW without a resource name.
 //
 // Super users need no attention, because they can read both topics.
 func (i *Image) ExposingACL(copies, source string, allowIfNoACL bool) *auth.ACL {

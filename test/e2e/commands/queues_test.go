@@ -124,7 +124,8 @@ func TestStuckKeyCanBeSeen(t *testing.T) {
 	s.failAll("workers", kgo.AckRelease, 1)
 	s.soonExits(0, "brolga group describe workers", "WAITING BLOCKED .* jobs 0 0 0 1 69999 0 0 Offset 3 blocks the most records.")
 	s.exits(0, "brolga group describe workers --json", `"blocked": 69999, "blockingOffset": 3,`)
-	s.soonExits(0, "brolga doctor || true", "In group workers, so many records of topic jobs wait .* The most wait for offset 3 of partition 0.")
+	s.soonExits(0, "brolga doctor || true",
+		"In group workers, so many records of topic jobs wait .* The most wait for offset 3 of partition 0.")
 }
 
 func TestDeadLetterTopicThatCannotWork(t *testing.T) {

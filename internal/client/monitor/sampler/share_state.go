@@ -152,13 +152,13 @@ func (g *Group) DeadLetterTopic() string {
 }
 
 // addExpiredJobs adds the groups whose jobs retention has just deleted to the problems that the brokers have reported. A leader may notice
-// such a loss only when it is asked for the status. groups may be nil.
-func (groups *Groups) addExpiredJobs(problems []health.QueueProblem) []health.QueueProblem {
-	if groups == nil {
+// such a loss only when it is asked for the status. g may be nil.
+func (g *Groups) addExpiredJobs(problems []health.QueueProblem) []health.QueueProblem {
+	if g == nil {
 		return problems
 	}
-	for name, g := range groups.Groups {
-		for p, c := range g.Commits {
+	for name, group := range g.Groups {
+		for p, c := range group.Commits {
 			sameDrop := func(known health.QueueProblem) bool {
 				return known.Name == health.QueueRecordsDropped && known.Group == name && known.Topic == p.Topic
 			}
