@@ -34,7 +34,7 @@ type acquireLimits struct {
 	// In an ordered group, lastHead is the last offset that may be acquired, and copiedBytes limits acquirer.copies.
 	lastHead    int64
 	copiedBytes int
-	retention   retention
+	age         ageLimits
 }
 
 // endsRange reports whether a range of acquired records has reached the batch size.

@@ -24,7 +24,7 @@ func jitter(waitMs, seed int64) int64 {
 func (r *records) retry(s *offsetRange, nowMs int64, p policy, how ending) {
 	if r.keys != nil && p.retryMs > 0 {
 		if endMs, retried := r.keys.noteFailure(s, nowMs, p); retried {
-			s.ending = how // for endRetries
+			s.ending = how // for rescueOverdue
 			r.retryOverdue(s, nowMs, endMs, p)
 			return
 		}
@@ -63,7 +63,7 @@ func (r *records) shortenWaits(nowMs int64, p policy) {
 		if s := &r.ranges[i]; s.state == waiting {
 			waitMs := p.backoff(s.count)
 			if s.count >= p.deliveries {
-				waitMs = max(waitMs, minOverdueWaitMs)
+				waitMs = max(min(waitMs, p.retryMs), minOverdueWaitMs)
 			}
 			s.deadlineMs = min(s.deadlineMs, nowMs+waitMs)
 			r.deadlineMs = min(r.deadlineMs, s.deadlineMs)

@@ -253,7 +253,7 @@ func (f *fetchState) take(claimed *claim) bool {
 			if ordered {
 				limits := &acquisition.limits
 				limits.records, limits.strict, limits.lastHead = min(f.records, claimed.heads.share), true, claimed.heads.last
-				limits.copiedBytes, limits.retention = min(f.bytes, maxSparseBytes), p.retentionOf(claimed)
+				limits.copiedBytes, limits.age = min(f.bytes, maxSparseBytes), p.ageLimitsOf(claimed)
 			}
 		}
 		acquisition.limits.locks = p.records.window(f.config)

@@ -17,10 +17,8 @@ const (
 	manyOverdue = 1000
 	// minOverdueWaitMs keeps a record that kills its member, or a group without a backoff, from spinning for a day.
 	minOverdueWaitMs = 1000
-	// overdueCheckMs is how often a partition with overdue records looks for those whose retries have ended.
+	// overdueCheckMs is how often a partition looks for overdue records that retention threatens.
 	overdueCheckMs = 1000
-	// lastAttemptMs is how long a record whose time is up waits for a member to make a last attempt.
-	lastAttemptMs = 5000
 	// maxOverdueCount leaves room for one more delivery below the count of forgetOutcomes, which must outrank a stored dead letter.
 	maxOverdueCount = math.MaxInt16 - 2
 )
@@ -31,38 +29,36 @@ type keyRetries struct {
 	sinceMs int64
 	// successes is keyIndex.successes at the key's latest failure.
 	successes uint64
-	// retainedMs is when retention becomes a threat to the head, as of its latest delivery. It is valid if limited is set.
-	retainedMs int64
-	limited    bool
+	// producedMs is when the head was produced, on the monotonic clock. outgrown is set if half of retention.bytes had been written after it
+	// at its latest delivery. Both are valid from its last attempt on.
+	producedMs int64
+	outgrown   bool
 }
 
-// endMs returns the time from which a failure is the last for an overdue record.
-func (k *keyRetries) endMs(p policy) int64 {
-	if k.limited {
-		return min(k.sinceMs+p.retryMs, k.retainedMs)
+// retention has half of a topic's limits, which is where retries end. Each is math.MaxInt64/2 if the topic has no such limit.
+type retention struct{ ms, bytes int64 }
+
+func retentionOf(log *commitlog.Log) retention {
+	config := log.Config()
+	half := func(limit int64) int64 {
+		if !config.Delete || limit < 0 {
+			limit = math.MaxInt64
+		}
+		return limit / 2
 	}
-	return k.sinceMs + p.retryMs
+	return retention{half(config.RetentionMs), half(config.RetentionBytes)}
 }
 
-// retention tells a fetch how long the records that it acquires are safe from deletion.
-type retention struct {
-	ms, bytes     int64 // half of the topic's limits; negative if it has none
-	logBytes      int64 // the size of the log from the claimed records on
+// ageLimits tells a fetch how old the records that it acquires are.
+type ageLimits struct {
+	spareBytes    int64 // what may still be written before retries end for the first of the claimed records
 	nowMs, wallMs int64
 }
 
-// retentionOf returns the retention of claimed records. It performs no I/O.
-func (p *partition) retentionOf(claimed *claim) retention {
-	log, records := p.source.Log(), &claimed.records
-	limits := retention{ms: -1, bytes: -1, nowMs: p.leader.nowMs(), wallMs: p.leader.opts.Runtime.WallMs()}
-	config := log.Config()
-	if config.Delete && config.RetentionMs >= 0 {
-		limits.ms = config.RetentionMs / 2
-	}
-	if config.Delete && config.RetentionBytes >= 0 {
-		limits.bytes, limits.logBytes = config.RetentionBytes/2, bytesFrom(log, records)
-	}
-	return limits
+// ageLimitsOf returns the limits for claimed records. It performs no I/O.
+func (p *partition) ageLimitsOf(claimed *claim) ageLimits {
+	log := p.source.Log()
+	return ageLimits{retentionOf(log).bytes - bytesFrom(log, &claimed.records), p.leader.nowMs(), p.leader.opts.Runtime.WallMs()}
 }
 
 // bytesFrom returns the size of a log from some records on. The size of the remote part is estimated from those records.
@@ -81,16 +77,13 @@ func (a *acquirer) noteAttempt(e *keyEntry, s *offsetRange, span *batchSpan) {
 	}
 	s.alone = true
 
-	limits, retries := &a.limits.retention, &e.backlog.retries
-	switch age := limits.wallMs - span.timestamp; {
-	case limits.bytes >= 0 && limits.logBytes-int64(span.end) >= limits.bytes:
-		retries.retainedMs, retries.limited = limits.nowMs, true
-	case limits.ms < 0:
-		retries.limited = false
-	case span.timestamp >= 0 && age >= 0:
-		retries.retainedMs, retries.limited = limits.nowMs+limits.ms-age, true
-	case !retries.limited: // the record's age is unknown, so its key's time counts
-		retries.retainedMs, retries.limited = limits.nowMs+limits.ms, true
+	limits, retries := &a.limits.age, &e.backlog.retries
+	retries.outgrown = limits.spareBytes+int64(span.end) <= 0
+	if !e.overdue {
+		retries.producedMs = limits.nowMs
+		if span.timestamp >= 0 { // a record with a missing or future timestamp ages from now on
+			retries.producedMs -= max(limits.wallMs-span.timestamp, 0)
+		}
 	}
 }
 
@@ -128,9 +121,9 @@ func (x *keyIndex) noteFailure(s *offsetRange, nowMs int64, p policy) (endMs int
 		othersSucceed := retries.successes != x.successes
 		retries.successes = x.successes
 
-		endMs = retries.endMs(p)
+		endMs = retries.sinceMs + p.retryMs
 		crowdedOut := e.overdue && x.overdue > manyOverdue && othersSucceed
-		retried = s.count >= p.deliveries && nowMs < endMs && !crowdedOut
+		retried = s.count >= p.deliveries && nowMs < endMs && !retries.outgrown && !crowdedOut
 		if retried && !e.overdue {
 			e.overdue = true
 			x.overdue++
@@ -147,20 +140,23 @@ func (r *records) retryOverdue(s *offsetRange, nowMs, endMs int64, p policy) {
 	r.deadlineMs = min(r.deadlineMs, s.deadlineMs)
 }
 
-// endRetries gives up the overdue records that no member holds, if their time is up or retention.bytes threatens them. Waiting for another
-// failure would let retention delete them without a letter, because the backoff may be long, and the members may have left.
-func (r *records) endRetries(nowMs int64, p policy, threatened func(offset int64) bool) (changed bool) {
+// rescueOverdue gives up the overdue records that retention threatens, unless a member holds them. Waiting for another failure would let it
+// delete them without a letter, because the backoff may be long, and the members may have left.
+//
+// The end of share.retry.duration.ms does need a failure. After an outage, records may only be waiting for a busy member.
+func (r *records) rescueOverdue(nowMs int64, p policy, log *commitlog.Log) (changed bool) {
 	if r.keys == nil || r.keys.overdue == 0 {
 		return false
 	}
 
 	r.updateKeys()
-	unsafe := true // until the first record that is safe, because later ones are safer
+	limits, outgrown := retentionOf(log), true
 	for _, e := range r.keys.entries {
 		if !e.overdue || (e.state != waiting && e.state != available) {
 			continue
 		}
-		if unsafe = unsafe && threatened(e.offset); unsafe || nowMs >= e.backlog.retries.endMs(p)+lastAttemptMs {
+		outgrown = outgrown && bytesAfter(log, e.offset) >= limits.bytes // fewer bytes follow each later record
+		if outgrown || nowMs >= e.backlog.retries.producedMs+limits.ms {
 			r.change(e.offset, e.offset, func(s *offsetRange) {
 				p.reject(s)
 				r.countIfDropped(s)
@@ -174,20 +170,24 @@ func (r *records) endRetries(nowMs int64, p policy, threatened func(offset int64
 	return changed
 }
 
-// threatened reports whether half of retention.bytes has been written after the segment of an offset. It performs no I/O.
-func (p *partition) threatened(offset int64) bool {
-	log := p.source.Log()
-	config := log.Config()
-	return config.Delete && config.RetentionBytes >= 0 && log.BytesAfter(offset) >= config.RetentionBytes/2
+// bytesAfter returns the size of a log after the segment of an offset, which is what decides when retention deletes that segment. The size
+// of the remote part is estimated from the local records. It performs no I/O.
+func bytesAfter(log *commitlog.Log, offset int64) int64 {
+	local, size := log.LocalStartOffset(), log.Size()
+	if offset >= local {
+		return log.BytesAfter(offset)
+	}
+	return size + (local-offset)*(size/max(log.EndOffset()-local, 1))
 }
 
-// firstOverdue returns the overdue record whose retries end first. ok is false if there is none.
-func (x *keyIndex) firstOverdue(p policy) (offset, endMs int64, ok bool) {
+// firstOverdue returns the overdue record whose retries end first, unless retention.bytes ends them. ok is false if there is none.
+func (x *keyIndex) firstOverdue(p policy, limits retention) (offset, endMs int64, ok bool) {
 	for _, e := range x.entries {
 		if !e.overdue || e.state == archiving {
 			continue
 		}
-		if end := e.backlog.retries.endMs(p); !ok || end < endMs {
+		retries := &e.backlog.retries
+		if end := min(retries.sinceMs+p.retryMs, retries.producedMs+limits.ms); !ok || end < endMs {
 			offset, endMs, ok = e.offset, end, true
 		}
 	}

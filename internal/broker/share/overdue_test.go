@@ -146,10 +146,24 @@ func TestOverdueRecordWaitsAfterADisconnectAndIsDeliveredOnceMoreByKafka(t *test
 	})
 }
 
-func TestRetriesEndWithoutAnotherDelivery(t *testing.T) {
-	for name, end := range map[string]func(w *leaderEnv){
-		"the time is up":        func(*leaderEnv) { time.Sleep(time.Hour) },
-		"the duration is unset": func(w *leaderEnv) { w.c.RetryMs = 0 },
+// abandonOverdue leaves the record at offset 0 overdue for a minute, in a group without members.
+func (w *leaderEnv) abandonOverdue() {
+	w.produceKeys("a")
+	a := w.waiter("a")
+	w.expect(a.poll(), "0-0:1 ")
+	w.expect(a.poll(releases(0)), "0-0:2 ")
+	w.expect(a.ack(releases(0)), "")
+	if err := a.close(); err != nil {
+		w.t.Fatal(err)
+	}
+	time.Sleep(time.Minute)
+	synctest.Wait()
+	w.expect(fmt.Sprint(w.dead.count()), "0")
+}
+
+func TestRetentionEndsTheRetriesWithoutAnotherDelivery(t *testing.T) {
+	for name, threaten := range map[string]func(w *leaderEnv){
+		"retention.ms": func(w *leaderEnv) { w.retain(time.Minute.Milliseconds(), -1) },
 		"retention.bytes": func(w *leaderEnv) {
 			config := commitlog.DefaultConfig()
 			config.SegmentBytes, config.RetentionBytes = 1000, 4000
@@ -163,24 +177,38 @@ func TestRetriesEndWithoutAnotherDelivery(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withRetries(t, func(w *leaderEnv) {
-				w.produceKeys("a")
-				a := w.waiter("a")
-				w.expect(a.poll(), "0-0:1 ")
-				w.expect(a.poll(releases(0)), "0-0:2 ")
-				w.expect(a.ack(releases(0)), "")
-				if err := a.close(); err != nil {
-					t.Fatal(err)
-				}
-				time.Sleep(time.Minute)
-				w.expect(fmt.Sprint(w.dead.count()), "0")
-
-				synctest.Wait()
-				end(w)
+				w.abandonOverdue()
+				threaten(w)
 				time.Sleep(2 * overdueCheckMs * time.Millisecond)
 				w.expect(fmt.Sprint(w.dead.count()), "1")
 			})
 		})
 	}
+}
+
+func TestRecordWhoseTimeIsUpGetsALastAttempt(t *testing.T) {
+	withRetries(t, func(w *leaderEnv) {
+		w.abandonOverdue()
+		time.Sleep(2 * time.Hour)
+		a := w.waiter("a")
+		w.expect(a.poll(), "0-0:3 ")
+		if _, deliveries, _ := a.failUntilDead(0); deliveries != 0 || w.dead.count() != 1 {
+			t.Errorf("got %d more deliveries and %d letters, want only a letter", deliveries, w.dead.count())
+		}
+	})
+}
+
+func TestLoweringTheDurationShortensTheWait(t *testing.T) {
+	withRetries(t, func(w *leaderEnv) {
+		w.c.BackoffMs, w.c.MaxBackoffMs, w.c.Deliveries = 600_000, 600_000, 1
+		w.produceKeys("a")
+		a := w.waiter("a")
+		w.expect(a.poll(), "0-0:1 ")
+		w.expect(a.ack(releases(0)), "")
+		w.configure(func(c *GroupConfig) { c.RetryMs = 0 })
+		w.l.Reconfigure("g")
+		a.receives("0-0:2 ", time.Second, time.Second)
+	})
 }
 
 func TestRetriesEndBeforeRetentionCanDeleteTheRecord(t *testing.T) {
@@ -201,7 +229,8 @@ func TestRetriesEndBeforeRetentionCanDeleteTheRecord(t *testing.T) {
 
 				a := w.waiter("a")
 				w.expect(a.poll(), "0-0:1 ")
-				if took, _, _ := a.failUntilDead(0); took < c.want || took > c.want+2*time.Second {
+				// The last failure precedes the letter by up to one backoff.
+				if took, _, _ := a.failUntilDead(0); took < c.want-10*time.Second || took > c.want+2*time.Second || w.dead.count() != 1 {
 					t.Errorf("the record was retried for %v, want %v", took, c.want)
 				}
 			})

@@ -263,8 +263,8 @@ func (p *partition) setAlarmLocked() {
 	}
 }
 
-// expire releases the records whose acquisition locks have expired, wakes a fetch for those whose wait has ended, and ends the retries of
-// overdue ones.
+// expire releases the records whose acquisition locks have expired, wakes a fetch for those whose wait has ended, and gives up the overdue
+// ones that retention threatens.
 func (p *partition) expire() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -287,7 +287,7 @@ func (p *partition) expire() {
 		p.leader.opts.Metrics.LockTimeouts.Inc()
 		p.changedLocked()
 	}
-	if p.records.endRetries(now, rules, p.threatened) {
+	if p.records.rescueOverdue(now, rules, p.source.Log()) {
 		p.changedLocked()
 	}
 

@@ -177,7 +177,7 @@ func (p *partition) problems(retentionMs func(topic string) int64) (all []health
 		if blocker, stuck := index.worstBlocker(); stuck >= c.blockedLimit()/backlogWarningDivisor {
 			add(health.QueueKeyBacklog, &blocker.offset)
 		}
-		if offset, endMs, ok := index.firstOverdue(c.policy()); ok {
+		if offset, endMs, ok := index.firstOverdue(c.policy(), retentionOf(p.source.Log())); ok {
 			add(health.QueueAttemptsUsed, &offset)
 			problem := &all[len(all)-1]
 			problem.UntilMs, problem.Others = p.leader.opts.Runtime.WallMs()+max(endMs-p.leader.nowMs(), 0), index.overdue-1
