@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/broker/memory"
 	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/metrics"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
@@ -30,6 +31,8 @@ type Source interface {
 	Log() *commitlog.Log
 	// DeletedTo returns the offset below which records are known to have been deleted on request, and not by retention.
 	DeletedTo() int64
+	// Remote describes the records in remote storage. ok is false if the partition has never had any.
+	Remote() (log metadata.RemoteLog, ok bool)
 	// IsCopy reports whether a mirror copies the partition from another cluster.
 	IsCopy() bool
 	// Read returns whole batches from offset up to the exclusive offset end: at least one, and otherwise

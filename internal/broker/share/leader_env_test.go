@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/memory"
 	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
@@ -311,11 +312,14 @@ type fakeSource struct {
 	next       int
 }
 
-func (s *fakeSource) Topic() string            { return topicName }
-func (s *fakeSource) Gone() bool               { return false }
-func (s *fakeSource) Log() *commitlog.Log      { return s.log }
-func (s *fakeSource) DeletedTo() int64         { return s.deletedTo.Load() }
-func (s *fakeSource) IsCopy() bool             { return s.copied.Load() }
+func (s *fakeSource) Topic() string       { return topicName }
+func (s *fakeSource) Gone() bool          { return false }
+func (s *fakeSource) Log() *commitlog.Log { return s.log }
+func (s *fakeSource) DeletedTo() int64    { return s.deletedTo.Load() }
+func (s *fakeSource) IsCopy() bool        { return s.copied.Load() }
+
+func (*fakeSource) Remote() (metadata.RemoteLog, bool) { return metadata.RemoteLog{}, false }
+
 func (s *fakeSource) Sent(int)                 {}
 func (s *fakeSource) CheckFailedRead(*Records) { s.failedReads.Add(1) }
 

@@ -29,10 +29,11 @@ type keyRetries struct {
 	sinceMs int64
 	// successes is keyIndex.successes at the key's latest failure.
 	successes uint64
-	// producedMs is when the head was produced, on the monotonic clock. outgrown is set if half of retention.bytes had been written after it
-	// at its latest delivery. Both are valid from its last attempt on.
+	// producedMs is when the head was produced, on the monotonic clock. It is valid if dated is set.
 	producedMs int64
-	outgrown   bool
+	dated      bool
+	// outgrown is set if half of retention.bytes had been written after the head at its latest delivery.
+	outgrown bool
 }
 
 // retention has half of a topic's limits, which is where retries end. Each is math.MaxInt64/2 if the topic has no such limit.
@@ -58,29 +59,38 @@ type ageLimits struct {
 // ageLimitsOf returns the limits for claimed records. It performs no I/O.
 func (p *partition) ageLimitsOf(claimed *claim) ageLimits {
 	log := p.source.Log()
-	return ageLimits{retentionOf(log).bytes - bytesFrom(log, &claimed.records), p.leader.nowMs(), p.leader.opts.Runtime.WallMs()}
-}
-
-// bytesFrom returns the size of a log from some records on. The size of the remote part is estimated from those records.
-func bytesFrom(log *commitlog.Log, records *Records) int64 {
-	if bytes := log.BytesFrom(records); bytes > 0 {
-		return bytes
+	bytes := log.BytesFrom(&claimed.records)
+	if bytes == 0 { // they are not local
+		bytes = bytesAfter(p.source, claimed.records.FirstOffset)
 	}
-	remote := max(log.LocalStartOffset()-records.FirstOffset, 0)
-	return log.Size() + remote*int64(records.Len())/max(records.NextOffset-records.FirstOffset, 1)
+	return ageLimits{retentionOf(log).bytes - bytes, p.leader.nowMs(), p.leader.opts.Runtime.WallMs()}
 }
 
-// noteAttempt prepares for the failure of a head that has just been acquired as the range s, if that would use up its attempts.
+// bytesAfter returns the size of a log after the segment of an offset, which is what decides when retention deletes that segment. It
+// assumes that the remote records are of equal size. It performs no I/O.
+func bytesAfter(source Source, offset int64) int64 {
+	log := source.Log()
+	evicted := log.LocalStartOffset() - offset
+	if evicted <= 0 {
+		return log.BytesAfter(offset)
+	}
+	remote, _ := source.Remote()
+	return log.Size() + evicted*(remote.Bytes/max(remote.EndOffset-remote.StartOffset, 1))
+}
+
+// noteAttempt prepares for the failure of a head that has just been acquired as the range s.
 func (a *acquirer) noteAttempt(e *keyEntry, s *offsetRange, span *batchSpan) {
-	if e.backlog == nil || s.count < a.policy.deliveries {
+	if e.backlog == nil {
 		return
 	}
-	s.alone = true
+	if s.count >= a.policy.deliveries {
+		s.alone = true
+	}
 
 	limits, retries := &a.limits.age, &e.backlog.retries
 	retries.outgrown = limits.spareBytes+int64(span.end) <= 0
 	if !e.overdue {
-		retries.producedMs = limits.nowMs
+		retries.producedMs, retries.dated = limits.nowMs, true
 		if span.timestamp >= 0 { // a record with a missing or future timestamp ages from now on
 			retries.producedMs -= max(limits.wallMs-span.timestamp, 0)
 		}
@@ -118,6 +128,9 @@ func (x *keyIndex) noteFailure(s *offsetRange, nowMs int64, p policy) (endMs int
 		if !retries.failing {
 			retries.failing, retries.sinceMs = true, nowMs
 		}
+		if !retries.dated { // it was acquired before the group had an order
+			retries.producedMs, retries.dated = nowMs, true
+		}
 		othersSucceed := retries.successes != x.successes
 		retries.successes = x.successes
 
@@ -144,18 +157,18 @@ func (r *records) retryOverdue(s *offsetRange, nowMs, endMs int64, p policy) {
 // delete them without a letter, because the backoff may be long, and the members may have left.
 //
 // The end of share.retry.duration.ms does need a failure. After an outage, records may only be waiting for a busy member.
-func (r *records) rescueOverdue(nowMs int64, p policy, log *commitlog.Log) (changed bool) {
+func (r *records) rescueOverdue(nowMs int64, p policy, source Source) (changed bool) {
 	if r.keys == nil || r.keys.overdue == 0 {
 		return false
 	}
 
 	r.updateKeys()
-	limits, outgrown := retentionOf(log), true
+	limits, outgrown := retentionOf(source.Log()), true
 	for _, e := range r.keys.entries {
 		if !e.overdue || (e.state != waiting && e.state != available) {
 			continue
 		}
-		outgrown = outgrown && bytesAfter(log, e.offset) >= limits.bytes // fewer bytes follow each later record
+		outgrown = outgrown && bytesAfter(source, e.offset) >= limits.bytes // fewer bytes follow each later record
 		if outgrown || nowMs >= e.backlog.retries.producedMs+limits.ms {
 			r.change(e.offset, e.offset, func(s *offsetRange) {
 				p.reject(s)
@@ -168,16 +181,6 @@ func (r *records) rescueOverdue(nowMs int64, p policy, log *commitlog.Log) (chan
 		r.compact()
 	}
 	return changed
-}
-
-// bytesAfter returns the size of a log after the segment of an offset, which is what decides when retention deletes that segment. The size
-// of the remote part is estimated from the local records. It performs no I/O.
-func bytesAfter(log *commitlog.Log, offset int64) int64 {
-	local, size := log.LocalStartOffset(), log.Size()
-	if offset >= local {
-		return log.BytesAfter(offset)
-	}
-	return size + (local-offset)*(size/max(log.EndOffset()-local, 1))
 }
 
 // firstOverdue returns the overdue record whose retries end first, unless retention.bytes ends them. ok is false if there is none.

@@ -198,6 +198,23 @@ func TestRecordWhoseTimeIsUpGetsALastAttempt(t *testing.T) {
 	})
 }
 
+func TestRecordThatWasAcquiredWithoutOrderIsNotMistakenForAnOldOne(t *testing.T) {
+	withRetries(t, func(w *leaderEnv) {
+		w.retain(time.Hour.Milliseconds(), -1)
+		time.Sleep(2 * time.Hour)
+		w.c.Ordered, w.c.Deliveries = false, 1
+		w.produceKeys("aa")
+		a := w.waiter("a")
+		a.max, a.mode = 1, 1
+		w.expect(a.poll(), "0-0:1 ")
+		w.setOrdered(true)
+		w.expect(w.consumer("b").tries(), "") // reads the keys
+		w.expect(a.ack(releases(0)), "")
+		time.Sleep(time.Minute)
+		w.expect(fmt.Sprint(w.dead.count()), "0")
+	})
+}
+
 func TestLoweringTheDurationShortensTheWait(t *testing.T) {
 	withRetries(t, func(w *leaderEnv) {
 		w.c.BackoffMs, w.c.MaxBackoffMs, w.c.Deliveries = 600_000, 600_000, 1

@@ -287,7 +287,7 @@ func (p *partition) expire() {
 		p.leader.opts.Metrics.LockTimeouts.Inc()
 		p.changedLocked()
 	}
-	if p.records.rescueOverdue(now, rules, p.source.Log()) {
+	if p.records.rescueOverdue(now, rules, p.source) {
 		p.changedLocked()
 	}
 

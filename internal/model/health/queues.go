@@ -83,7 +83,7 @@ var queueFindings = map[Name]struct{ predicate, cause, remedy string }{
 		"Find out why the members fail. Then send the records back with brolga redrive and the dead-letter topic, or from the console."},
 	QueueAttemptsUsed: {"kept retrying records that have used their attempts",
 		"In group %[1]s, %[4]s of topic %[2]s has used its attempts, and holds up its key. " +
-			"It is retried until %[6]s at the latest, and then dead-lettered.",
+			"It is retried until %[6]s at the latest, and dead-lettered if it still fails then.",
 		"Find out why the members fail. To give up such records sooner, lower the group's share.retry.duration.ms."},
 	QueueKeyBacklog: {"built up a large backlog behind a key",
 		"In group %[1]s, so many records of topic %[2]s wait for an earlier one with their key that other keys may have to wait too. " +
