@@ -10,7 +10,10 @@ test("the number of blocked records links to the record that blocks them", { tim
     await visit(page, "groups/workers", "workers");
     await page.getByText(/Key order \(share.delivery.order=key\) blocks 60,?000 records/).waitFor();
     await page.getByText("Retry duration").waitFor();
-    await page.getByRole("table", { name: "Queue by partition" }).getByRole("link", { name: /^60,?000$/ }).click();
+    await page
+      .getByRole("table", { name: "Queue by partition" })
+      .getByRole("link", { name: /^60,?000$/ })
+      .click();
     await page.getByText("the blocker").first().waitFor();
     assert.match(page.url(), /message=0-0/);
   });
