@@ -136,7 +136,8 @@ func (x *keyIndex) noteFailure(s *offsetRange, nowMs int64, p policy) (endMs int
 
 		endMs = retries.sinceMs + p.retryMs
 		crowdedOut := e.overdue && x.overdue > manyOverdue && othersSucceed
-		retried = s.count >= p.deliveries && nowMs < endMs && !retries.outgrown && !crowdedOut
+		ended := nowMs >= endMs || retries.outgrown || crowdedOut
+		retried = s.count >= p.deliveries && !ended
 		if retried && !e.overdue {
 			e.overdue = true
 			x.overdue++

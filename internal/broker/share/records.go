@@ -63,9 +63,11 @@ type member struct{ id string }
 
 // sameState reports whether two ranges may be merged. It ignores firstDeliverySize, of which compact keeps the larger.
 func (s *offsetRange) sameState(t *offsetRange) bool {
+	if s.state == acquired && (s.alone || t.alone) {
+		return false
+	}
 	return s.state == t.state && s.count == t.count && s.owner == t.owner && s.deadlineMs == t.deadlineMs &&
-		s.unwritten == t.unwritten && s.writing == t.writing && s.ending == t.ending && s.oversized == t.oversized &&
-		(s.state != acquired || (!s.alone && !t.alone))
+		s.unwritten == t.unwritten && s.writing == t.writing && s.ending == t.ending && s.oversized == t.oversized
 }
 
 // records holds the in-flight state of a share partition. It is a pure state machine: the time is passed in, and it

@@ -162,7 +162,8 @@ func (g *Groups) addExpiredJobs(problems []health.QueueProblem) []health.QueuePr
 			sameDrop := func(known health.QueueProblem) bool {
 				return known.Name == health.QueueRecordsDropped && known.Group == name && known.Topic == p.Topic
 			}
-			if c.Queue != nil && c.Queue.Dropping && c.Queue.Expired > 0 && !slices.ContainsFunc(problems, sameDrop) {
+			expired := c.Queue != nil && c.Queue.Dropping && c.Queue.Expired > 0
+			if expired && !slices.ContainsFunc(problems, sameDrop) {
 				problems = append(problems, health.QueueProblem{Name: health.QueueRecordsDropped, Group: name, Topic: p.Topic, Reason: health.Expired})
 			}
 		}
