@@ -7,8 +7,9 @@ package textfile
 import (
 	"io"
 	"os"
+	"unicode"
 
-	"golang.org/x/text/encoding/unicode"
+	encoding "golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
 
@@ -17,7 +18,7 @@ import (
 //
 // The reader yields nothing until r has yielded three bytes or ended, so it does not suit the answer to a prompt.
 func NewReader(r io.Reader) io.Reader {
-	return transform.NewReader(r, unicode.BOMOverride(transform.Nop))
+	return transform.NewReader(r, encoding.BOMOverride(transform.Nop))
 }
 
 // Read returns the text of the file at path, as NewReader decodes it.
@@ -28,4 +29,10 @@ func Read(path string) ([]byte, error) {
 	}
 	defer file.Close()
 	return io.ReadAll(NewReader(file))
+}
+
+// IsBlank reports whether r looks like a space or like nothing, as do the no-break and zero-width spaces in text from a web page.
+func IsBlank(r rune) bool {
+	return r == ' ' || r == '\u2800' || // the empty Braille pattern
+		!unicode.IsPrint(r) || unicode.In(r, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector)
 }

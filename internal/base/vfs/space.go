@@ -13,6 +13,8 @@ type Usage struct {
 	Volume uint64
 	// Total is the size in bytes, and Usable the bytes that an unprivileged user can still write.
 	Total, Usable int64
+	// NoInodes is set if the volume limits the number of files, and has reached that limit.
+	NoInodes bool
 }
 
 // Space returns the usage of the volume that contains a directory of the real file system.
@@ -25,9 +27,10 @@ func Space(dir string) (Usage, error) {
 
 	blockSize := blockBytes(&volume)
 	return Usage{
-		Volume: uint64(stat.Dev),
-		Total:  int64(volume.Blocks) * blockSize,
-		Usable: int64(volume.Bavail) * blockSize,
+		Volume:   uint64(stat.Dev),
+		Total:    int64(volume.Blocks) * blockSize,
+		Usable:   int64(volume.Bavail) * blockSize,
+		NoInodes: volume.Files > 0 && volume.Ffree == 0,
 	}, nil
 }
 

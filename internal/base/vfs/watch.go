@@ -5,14 +5,17 @@ import (
 	"io/fs"
 	"os"
 	"sync/atomic"
+	"time"
 )
 
 // Watch wraps an FS and tracks how long the oldest operation has been running, so that an unresponsive disk is detected
-// even though it returns no error. Each operation costs two atomic additions and no clock reads.
+// even though it returns no error. Each operation costs two or three atomic additions, and only a sync reads the clock.
 type Watch struct {
 	base FS
 	// syncs tracks file fsyncs, which can be slow if there is a lot of dirty data. others tracks all other operations.
 	syncs, others opTracker
+	// firstSync and written are the results of the next call to Activity.
+	firstSync, written atomic.Int64
 }
 
 // NewWatch returns a Watch that wraps base.
@@ -21,6 +24,17 @@ func NewWatch(base FS) *Watch { return &Watch{base: base} }
 // Poll returns the ages of the oldest running fsync and of the oldest other operation, measured in calls to Poll. It
 // must be called at regular intervals, and not concurrently.
 func (w *Watch) Poll() (syncs, others int) { return w.syncs.poll(), w.others.poll() }
+
+// Activity returns the duration of the first file sync that has ended since the previous call, or 0 if none has, and the bytes that have
+// been written since then.
+func (w *Watch) Activity() (firstSync time.Duration, written int64) {
+	return time.Duration(w.firstSync.Swap(0)), w.written.Swap(0)
+}
+
+func (w *Watch) endSync(generation uint32, begin time.Time) {
+	w.syncs.end(generation)
+	w.firstSync.CompareAndSwap(0, max(1, int64(time.Since(begin))))
+}
 
 // opTracker counts running operations in two generations. New operations join the young generation, and the generations
 // swap when the old one is empty. An operation that is still in the old generation after n polls has therefore been
@@ -128,6 +142,7 @@ func (f *watchedFile) ReadAt(p []byte, off int64) (int, error) {
 func (f *watchedFile) WriteAt(p []byte, off int64) (int, error) {
 	g := f.w.others.begin()
 	n, err := f.File.WriteAt(p, off)
+	f.w.written.Add(int64(n))
 	f.w.others.end(g)
 	return n, err
 }
@@ -136,6 +151,7 @@ func (f *watchedFile) WriteAt(p []byte, off int64) (int, error) {
 func (f *watchedFile) WriteAtv(bufs [][]byte, off int64) (int, error) {
 	g := f.w.others.begin()
 	n, err := WriteAtv(f.File, bufs, off)
+	f.w.written.Add(int64(n))
 	f.w.others.end(g)
 	return n, err
 }
@@ -151,11 +167,11 @@ func (f *watchedFile) Size() (int64, error) {
 }
 
 func (f *watchedFile) Sync() error {
-	defer f.w.syncs.end(f.w.syncs.begin())
+	defer f.w.endSync(f.w.syncs.begin(), time.Now())
 	return f.File.Sync()
 }
 
 func (f *watchedFile) Datasync() error {
-	defer f.w.syncs.end(f.w.syncs.begin())
+	defer f.w.endSync(f.w.syncs.begin(), time.Now())
 	return f.File.Datasync()
 }

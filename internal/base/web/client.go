@@ -82,11 +82,14 @@ func (t retryingTransport) RoundTrip(req *http.Request) (*http.Response, error) 
 }
 
 // RetryAfter returns the pause that a response asks for, as seconds or as a date, up to 15 minutes. It is not positive if there is none.
-func RetryAfter(resp *http.Response) time.Duration {
+func RetryAfter(resp *http.Response) time.Duration { return RetryAfterUpTo(resp, maxRetryAfter) }
+
+// RetryAfterUpTo is RetryAfter with another limit.
+func RetryAfterUpTo(resp *http.Response, limit time.Duration) time.Duration {
 	text := resp.Header.Get("Retry-After")
 	if date, err := http.ParseTime(text); err == nil {
-		return min(time.Until(date), maxRetryAfter)
+		return min(time.Until(date), limit)
 	}
 	seconds, _ := strconv.ParseUint(text, 10, 32) // 0 if it is invalid, and the largest number if it is out of range
-	return min(time.Duration(seconds)*time.Second, maxRetryAfter)
+	return min(time.Duration(seconds)*time.Second, limit)
 }

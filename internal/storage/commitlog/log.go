@@ -133,12 +133,12 @@ type loadedState struct {
 
 // openState holds the Options that are needed to load the log.
 type openState struct {
-	recoveryPoint, logStart    int64
-	watermark                  int64
-	clean, salvage, dirPending bool // dirPending is CreateOnFirstUse, until the directory has been created
-	adopt, syncedAcks          bool
-	onDisk                     bool // no failed sync can have left pages that are only in memory
-	journaled                  func(offset int64) bool
+	recoveryPoint, logStart     int64
+	watermark                   int64
+	clean, salvage, dirPending  bool // dirPending is CreateOnFirstUse, until the directory has been created
+	adopt, syncedAcks, rebooted bool
+	onDisk                      bool // no failed sync can have left pages that are only in memory
+	journaled                   func(offset int64) bool
 }
 
 func newLog(dir string, env *Env) *Log {

@@ -20,6 +20,7 @@ func Open(dir string, opts Options) (*Log, error) {
 		dirPending:    opts.CreateOnFirstUse,
 		adopt:         opts.Adopt,
 		syncedAcks:    opts.SyncedAcks,
+		rebooted:      opts.Rebooted,
 		onDisk:        opts.CleanShutdown || opts.Rebooted,
 	}
 	l.cfg.Store(opts.Config)

@@ -170,20 +170,20 @@ func (v *segmentView) readSegment(query *readQuery) (_ Slice, found bool, err er
 		}
 	}()
 
-	// Fast path: a tailing reader resumes where its last read ended and receives the rest of the segment.
+	// Fast path: a tailing reader resumes where its last read ended and receives the rest of the segment, up to its bound.
 	marked := v.seg.corrupt.Load() != nil
 	if pos, found := v.l.readHints.find(v.seg, query.offset); found && !marked {
-		if v.includesAll(pos, query) && v.trusts(pos, v.size) {
-			v.l.readHints.put(v.seg, Unknown, v.end, v.size)
+		if rest := v.upToBound(); rest.includesAll(pos, query) && rest.trusts(pos, rest.size) {
+			v.l.readHints.put(v.seg, Unknown, rest.end, rest.size)
 			keep = true
 			return Slice{
 				handle:      handle,
 				seg:         v.seg,
 				tail:        handle.cacheTail(),
 				pos:         pos,
-				size:        int(v.size - pos),
+				size:        int(rest.size - pos),
 				FirstOffset: query.offset,
-				NextOffset:  v.end,
+				NextOffset:  rest.end,
 			}, true, nil
 		}
 	}
@@ -236,6 +236,18 @@ func (v *segmentView) readSegment(query *readQuery) (_ Slice, found bool, err er
 	v.l.readHints.put(v.seg, from, next, to)
 	keep = true
 	return Slice{handle: handle, seg: v.seg, pos: pos, size: int(to - pos), FirstOffset: first.BaseOffset, NextOffset: next}, true, nil
+}
+
+// upToBound returns the view without the batches from its bound on, if an earlier read has ended there, and otherwise the whole view.
+// The high watermark is usually such an offset, because it follows what the journal and the followers have read.
+func (v *segmentView) upToBound() segmentView {
+	rest := *v
+	if v.bound < v.end {
+		if pos, found := v.l.readHints.find(v.seg, v.bound); found && pos <= v.size {
+			rest.size, rest.end = pos, v.bound
+		}
+	}
+	return rest
 }
 
 // includesAll reports whether a read from pos may return everything that follows, without

@@ -61,20 +61,27 @@ func (l *Log) releaseSync() {
 
 // Sync flushes all committed batches to disk and advances the recovery point. An error fails the log permanently,
 // because the on-disk state is unknown after a failed fsync.
-func (l *Log) Sync() error {
+func (l *Log) Sync() error { return l.sync(false) }
+
+// SyncRecovered is like Sync, for a log that Open has just recovered. The caller must have synced the parent directory since, which it
+// can do once for all logs. The first leader epoch checkpoint of a log is left for the next Flush or Close.
+func (l *Log) SyncRecovered() error { return l.sync(true) }
+
+// sync implements Sync or, if recovered is set, SyncRecovered.
+func (l *Log) sync(recovered bool) error {
 	// beginSync clears the dirty state before anything is durable. A second Sync must wait, or it could advance the recovery
 	// point while the directory or the epochs that the first has taken over are still unsynced.
 	l.acquireSync()
 	defer l.releaseSync()
 
 	// A job takes only a few segments. Those that are rolled meanwhile are left for the next Sync, so that this one ends.
-	job, err := l.beginSync()
+	job, err := l.beginSync(recovered)
 	target := l.end.Load()
 	for job != nil {
 		if err := l.finishSync(job); err != nil || !job.partial || job.end >= target {
 			return err
 		}
-		job, err = l.beginSync()
+		job, err = l.beginSync(recovered)
 	}
 	return err
 }
@@ -93,7 +100,7 @@ func (l *Log) finishSync(job *syncJob) error {
 		return l.failLocked("sync", err)
 	}
 
-	if job.syncParent {
+	if job.wasNew {
 		l.isNew.Store(false)
 	}
 	if job.syncDir {
@@ -119,7 +126,9 @@ type syncJob struct {
 	files               []*handle // log files, oldest first, then their indexes
 	txnIndexes          []int64   // base offsets of the segments whose transaction index must be synced
 	epochs              []byte    // new contents of the leader epoch checkpoint, or nil
-	syncDir, syncParent bool      // whether to sync the log's directory, and its parent with partition.metadata
+	syncDir, syncParent bool      // whether to sync the log's directory, and its parent
+	syncTopicID         bool      // whether to sync partition.metadata
+	wasNew              bool      // Log.IsNew when the job began
 	end                 int64     // the recovery point after the job
 	partial             bool      // end is the base offset of a segment that is left for the next job
 	truncations         int32     // Log.truncations when the job began
@@ -127,7 +136,7 @@ type syncJob struct {
 }
 
 // beginSync writes any buffered state and collects the files to sync. It returns nil if there is nothing to sync.
-func (l *Log) beginSync() (*syncJob, error) {
+func (l *Log) beginSync(recovered bool) (*syncJob, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -145,7 +154,9 @@ func (l *Log) beginSync() (*syncJob, error) {
 		return nil, err
 	}
 	end := l.end.Load()
-	if end == l.recoveryPoint.Load() && l.flush.bytes == 0 && !l.flush.dirDirty {
+	filesSynced := end == l.recoveryPoint.Load() && l.flush.bytes == 0 && !l.flush.dirDirty
+	lacksEpochFile := end > 0 && l.epochs.dirty && !l.epochs.onDisk
+	if filesSynced && !lacksEpochFile {
 		return nil, nil
 	}
 
@@ -155,16 +166,26 @@ func (l *Log) beginSync() (*syncJob, error) {
 		}
 	}
 
+	isNew := l.isNew.Load()
+	topicIDOnDisk := recovered && l.opts.rebooted
 	job := &syncJob{
 		l:               l,
 		end:             end,
-		syncDir:         l.flush.dirDirty,
-		syncParent:      l.isNew.Load(),
+		syncDir:         l.flush.dirDirty || recovered, // loading does not track the leftover files that it removes
+		syncParent:      isNew && !recovered,
+		syncTopicID:     isNew && !topicIDOnDisk,
+		wasNew:          isNew,
 		txnIndexes:      l.flush.txnDirty,
 		truncations:     l.truncations.Load(),
 		segmentsCreated: l.flush.segmentsCreated,
-		epochs:          l.epochsToWriteLocked(),
 	}
+	// Loading rebuilds a missing checkpoint from the batches, but would trust an outdated one.
+	if recovered && lacksEpochFile {
+		l.markManifestOutdatedLocked() // requests the Flush that writes it
+	} else {
+		job.epochs = l.epochsToWriteLocked()
+	}
+
 	if err := l.collectDirtyLocked(job, l.recoveryPoint.Load()); err != nil {
 		job.release()
 		return nil, l.failLocked("open segment in", err)
@@ -264,7 +285,7 @@ func (j *syncJob) run() error {
 	}
 	j.release() // early, so that these descriptors are free before more files are opened
 
-	if j.syncParent {
+	if j.syncTopicID {
 		if err := j.l.syncPartitionMetadata(); err != nil {
 			return err
 		}

@@ -2,7 +2,8 @@ package commitlog
 
 import "sync"
 
-// tailCacheBytes is the most that a tailCache holds. For larger reads, the system call is a small part of the cost.
+// tailCacheBytes is the largest read that a tailCache is meant for. For larger ones, the system call is a small part of the cost. The
+// cache holds up to twice as much, so that it rarely has to move its bytes.
 const tailCacheBytes = 4096
 
 // tailCache holds the last bytes that were appended to a segment. With many partitions, batches are small, and each would otherwise
@@ -24,10 +25,12 @@ func (c *tailCache) add(bufs [][]byte, pos, size int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	continues := pos == c.pos+int64(len(c.buf))
-	fits := pos+size <= c.pos+tailCacheBytes
-	if !continues || !fits {
+	switch held := int64(len(c.buf)); {
+	case pos != c.pos+held:
 		c.pos, c.buf = pos, c.buf[:0]
+	case held+size > 2*tailCacheBytes:
+		keep := tailCacheBytes - size
+		c.pos, c.buf = pos-keep, append(c.buf[:0], c.buf[held-keep:]...)
 	}
 	for _, b := range bufs {
 		c.buf = append(c.buf, b...)

@@ -116,8 +116,10 @@ func (c *cleaners) runCleaner() {
 			return
 		case <-tick:
 		}
-		for c.cleanDirtiest(worker) {
-		}
+		sched.Compute(func() {
+			for c.cleanDirtiest(worker) {
+			}
+		})
 	}
 }
 

@@ -111,6 +111,10 @@ func (d *Dirs) runCommits(dir *dataDir) {
 			return
 		case <-commits.wake:
 		}
+
+		// The goroutines that are ready go first: their records join this round, and the last round's responses are not held up by a
+		// sync, which keeps its processor. On an idle broker, there are none.
+		sched.Yield()
 		round = commits.drain(round)
 		d.commit(dir, round)
 	}

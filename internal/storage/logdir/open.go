@@ -246,7 +246,7 @@ func (d *Dirs) openLog(part *partition, journaled *journal.Contents) error {
 		CleanShutdown:  part.dir.clean,
 		Adopt:          part.dir.foreign,
 		SyncedAcks:     part.dir.syncedAcks() && !part.dir.sameBoot(),
-		Rebooted:       part.dir.rebooted,
+		Rebooted:       part.dir.rebooted && !part.dir.replaced, // a copy from another machine may not be on the disk yet
 	}, journaled)
 	if err == nil && d.cfg.Replicated && !log.Unused() {
 		err = log.Load() // verifies the tail now; see Config.Replicated

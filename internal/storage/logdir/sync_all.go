@@ -7,9 +7,15 @@ import (
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
-// syncAllThreads is the number of logs per directory that SyncAll syncs concurrently, so that the file system can batch
-// their metadata commits.
-const syncAllThreads = 8
+const (
+	// syncAllThreads is the number of logs per directory that are synced concurrently, so that the file system can batch their metadata
+	// commits.
+	syncAllThreads = 8
+	// recoverySyncThreads is that number during a start, when no acknowledgement competes for the disk.
+	recoverySyncThreads = 64
+	// filesPerSync is an upper bound on the file descriptors that the sync of one log holds.
+	filesPerSync = 8
+)
 
 // SyncAll syncs the recovered data above the recovery points, including its directory entries, and then checkpoints the
 // recovery points. A directory that fails goes offline, and its error is returned.
@@ -60,23 +66,17 @@ func (d *Dirs) syncRecovered(dir *dataDir) error {
 		return nil
 	}
 
+	// One sync covers the entries of all logs. It comes first, so that no checkpoint lists a log that a power failure could lose.
 	if err := d.fs.SyncDir(dir.path); err != nil {
 		return err
 	}
-	if err := d.syncLogs(dir, tails); err != nil {
+
+	threads := min(max(d.cfg.MaxOpenFiles/filesPerSync, syncAllThreads), recoverySyncThreads)
+	err := d.withProgress("Syncing recovered logs", dir, len(tails), threads, func(i int) error { return tails[i].SyncRecovered() })
+	if err != nil {
 		return err
 	}
 	return d.writeRecoveryPoints(dir)
-}
-
-// syncLogs syncs logs and their directories concurrently.
-func (d *Dirs) syncLogs(dir *dataDir, logs []*commitlog.Log) error {
-	return d.withProgress("Syncing recovered logs", dir, len(logs), syncAllThreads, func(i int) error {
-		if err := d.fs.SyncDir(logs[i].Dir()); err != nil {
-			return err
-		}
-		return logs[i].Sync()
-	})
 }
 
 // syncConcurrently calls sync for 0 to n-1 on syncAllThreads goroutines, or in order if the directories are stepped.

@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/vfs"
 )
 
-// FakeVariable is the environment variable with which tests hide the host's free space from the binary. Its value is the
+// FakeVariable is the environment variable with which tests hide the free space and the speed of the host's disk. Its value is the
 // absolute path of a directory. It affects only that directory's volume, so a test can still mount and fill its own.
 const FakeVariable = "BROLGA_TEST_FAKE_DISK_SPACE"
 
@@ -47,4 +47,10 @@ func FromEnv(getenv func(string) string, warn func(message string)) func(dir str
 		}
 		return Fake(dir)
 	}
+}
+
+// IsFake reports whether the last measurement of one of Options.Dirs came from Fake.
+func (g *Guard) IsFake(dir string) bool {
+	usage := g.dirOf(filepath.Clean(dir)).volume.Load()
+	return usage != nil && usage.Volume == fakeVolume
 }

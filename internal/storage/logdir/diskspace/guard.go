@@ -1,6 +1,7 @@
 package diskspace
 
 import (
+	"errors"
 	"log/slog"
 	"math"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
@@ -67,6 +69,8 @@ type guardedDir struct {
 	full   atomic.Bool
 	budget atomic.Int64 // bytes that may be admitted before the free space is read again
 	volume atomic.Pointer[vfs.Usage]
+	// overQuota is set if the last operation that ran out of space failed with EDQUOT.
+	overQuota atomic.Bool
 
 	mu      sync.Mutex // held while the free space is read or the ballast changes, but not while a write waits
 	owned   bool       // the node has opened the directory, so it may get a ballast
@@ -163,10 +167,27 @@ func (g *Guard) Spaces() []metrics.DirSpace {
 	var all []metrics.DirSpace
 	for _, d := range g.dirs {
 		if u := d.volume.Load(); u != nil {
-			all = append(all, metrics.DirSpace{Path: d.path, Total: u.Total, Usable: u.Usable, Reserve: g.reserve(*u), Full: d.full.Load()})
+			all = append(all, metrics.DirSpace{
+				Path: d.path, Total: u.Total, Usable: u.Usable, Reserve: g.reserve(*u), Full: d.full.Load(), Shortage: g.shortage(d),
+			})
 		}
 	}
 	return all
+}
+
+// shortage returns a clause that says what a full directory lacks, or "" if that is simply free bytes.
+func (g *Guard) shortage(d *guardedDir) string {
+	switch usage := d.volume.Load(); {
+	case usage == nil || usage.Usable < g.reserve(*usage):
+		return ""
+	case d.overQuota.Load():
+		return "a disk quota is exceeded"
+	case usage.NoInodes:
+		return "the volume has no free inodes"
+	case usage.Usable > 2*maxBallast+g.reserve(*usage): // less may be the released ballast, or too little to restore it
+		return "the file system reports no space despite its free bytes, as it does for a project quota or a full storage pool"
+	}
+	return ""
 }
 
 // dirOf returns the directory that contains a clean path, or nil.
@@ -303,6 +324,9 @@ func (g *Guard) updateLocked(dir *guardedDir, usage vfs.Usage, known bool) {
 	warnBelow := max(min(usage.Total/5, maxWarnBytes)-reserve, min(reserve, maxWarnBytes))
 	attrs := []any{"dir", dir.path, "usableBytes", usage.Usable, "totalBytes", usage.Total, "reserveBytes", reserve}
 	switch {
+	case full && !wasFull && g.shortage(dir) != "":
+		g.o.Log.Error("Disk is full, because "+g.shortage(dir)+": produce requests are rejected and replication of user topics to it is "+
+			"paused until that is resolved", attrs...)
 	case full && !wasFull:
 		g.o.Log.Error("Disk is full: produce requests are rejected and replication of user topics to it is paused until space is "+
 			"available. Delete topics, reduce their retention, or enlarge the disk", attrs...)
@@ -358,6 +382,7 @@ func (g *Guard) retry(name string, bytes int, err error, op func() error) error 
 		return err
 	}
 
+	dir.overQuota.Store(errors.Is(err, syscall.EDQUOT))
 	waiting := false
 	// How much space op needs is not known exactly, so each attempt releases twice as much as the last, up to maxBallast.
 	for need := int64(bytes) + 16<<10; vfs.IsNoSpace(err); err = op() {

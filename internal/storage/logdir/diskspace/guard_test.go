@@ -200,3 +200,39 @@ func TestBallastIsAllocatedOnARealDisk(t *testing.T) {
 		t.Errorf("got %v, %v", info, err)
 	}
 }
+
+func TestDiskWithFreeBytesIsFullAndNamesWhatItLacks(t *testing.T) {
+	t.Parallel()
+	for want, tc := range map[string]struct {
+		err      error
+		noInodes bool
+	}{
+		"no free inodes":         {syscall.ENOSPC, true},
+		"quota is exceeded":      {syscall.EDQUOT, false},
+		"despite its free bytes": {syscall.ENOSPC, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var log bytes.Buffer
+			g := New(Options{
+				FS:   vfstest.NewErrorFS(vfstest.NewMem(), func(vfstest.Op, string) error { return tc.err }),
+				Dirs: []string{"/data"}, ReserveBytes: -1, Log: slog.New(slog.NewTextHandler(&log, nil)),
+				Space: func(string) (vfs.Usage, error) {
+					return vfs.Usage{Total: 300 * mib, Usable: 270 * mib, NoInodes: tc.noInodes}, nil
+				},
+			})
+			done := make(chan error)
+			go func() { done <- g.FS().MkdirAll("/data/t-0", 0o755) }()
+			synctest.Wait()
+			got := g.Spaces()[0]
+			g.Close()
+			<-done
+
+			if !got.Full || !strings.Contains(got.Shortage, want) {
+				t.Errorf("got %+v, want a full directory with %q", got, want)
+			}
+			if !strings.Contains(log.String(), want) {
+				t.Errorf("the log lacks %q:\n%s", want, log.String())
+			}
+		})
+	}
+}
