@@ -1,5 +1,7 @@
 package adminapi
 
+import "github.com/brolga-io/brolga/internal/model/health"
+
 // QueueStatusOperation returns the QueueStatuses for a QueueQuery. Like DescribeShareGroupOffsets, it requires DESCRIBE on each group
 // and topic.
 const QueueStatusOperation = "queues.status"
@@ -63,4 +65,9 @@ type QueueStatus struct {
 	// Dropped includes the incomplete offsets that retention (Expired) or DeleteRecords (Deleted) has removed. Some may have had no record.
 	Expired int64 `json:"expired,omitempty"`
 	Deleted int64 `json:"deleted,omitempty"`
+	// OnlyFails is set if jobs are failing, and none of the latest deliveries has succeeded.
+	OnlyFails bool `json:"onlyFails,omitempty"`
+	// Workload is nil if the broker is too old to report it.
+	Workload *health.Workload `json:"workload,omitempty"`
+	Oldest   health.OldestJob `json:"oldest,omitzero"`
 }

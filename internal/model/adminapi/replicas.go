@@ -23,13 +23,27 @@ type ReplicaStatus struct {
 	Certificates []health.Certificate `json:"certificates,omitempty"`
 	// Facts lists what else the broker has measured or experienced. Those about quotas and advertised addresses require DESCRIBE_CONFIGS on
 	// the cluster.
-	Facts []health.BrokerFact `json:"facts,omitempty"`
+	Facts health.Facts `json:"facts,omitempty"`
 	// Notifiers has the broker's built-in console, if that has a webhook. Its messages name groups and topics, so they require
 	// CLUSTER_ACTION.
 	Notifiers []health.Notifier `json:"notifiers,omitempty"`
 	// FollowerDelaysMs is how long records on this broker have waited for each in-sync follower in the last minute, by broker ID. It omits
 	// the followers that have received too few records.
 	FollowerDelaysMs map[int32]int64 `json:"followerDelaysMs,omitempty"`
+	// FullDirs lists the directories that reject writes, including that of the metadata log. DescribeLogDirs shows only free bytes.
+	FullDirs []health.LogDir `json:"fullDirs,omitempty"`
+	// ClockMs is the Unix time on the broker's clock. It is 0 from a broker of an earlier release.
+	ClockMs int64 `json:"clockMs,omitempty"`
+}
+
+// DiskFailureOperation takes a DiskFailure, which a broker sends to the others before it exits. It requires CLUSTER_ACTION.
+const DiskFailureOperation = "disk.failure"
+
+// DiskFailure is the error of a disk without which a broker cannot run.
+type DiskFailure struct {
+	Broker int32  `json:"broker"`
+	Epoch  int64  `json:"epoch"`
+	Error  string `json:"error"`
 }
 
 // GroupWaitsOperation takes a GroupWaitsQuery and returns GroupWaits. It omits the groups and topics that the caller may not describe.

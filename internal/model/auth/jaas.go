@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/base/textfile"
 )
 
 // JAAS is an entry of sasl.jaas.config. It is only data: the module is compared with known
@@ -183,10 +185,7 @@ func (t *jaasScanner) next() jaasToken {
 		return t.quoted(c)
 	}
 
-	n := 0
-	for n < len(t.rest) && isJAASWordByte(t.rest[n]) {
-		n++
-	}
+	n := len(t.rest) - len(strings.TrimLeftFunc(t.rest, isJAASWordRune))
 	if n == 0 {
 		t.rest = t.rest[1:]
 		return jaasToken{kind: jaasPunctuation, text: string(c)}
@@ -197,10 +196,10 @@ func (t *jaasScanner) next() jaasToken {
 	return jaasToken{kind: jaasWord, text: word}
 }
 
-// skip skips white space and comments.
+// skip skips white space and comments. Unlike in Java, a no-break space is white space, so that it cannot hide the option after it.
 func (t *jaasScanner) skip() {
 	for {
-		t.rest = strings.TrimLeft(t.rest, " \t\r\n\f\v")
+		t.rest = strings.TrimLeftFunc(t.rest, textfile.IsBlank)
 		switch {
 		case strings.HasPrefix(t.rest, "//"):
 			_, t.rest, _ = strings.Cut(t.rest, "\n")
@@ -212,8 +211,11 @@ func (t *jaasScanner) skip() {
 	}
 }
 
-func isJAASWordByte(c byte) bool {
-	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || strings.IndexByte("-_$.", c) >= 0 || c >= 0x80
+func isJAASWordRune(c rune) bool {
+	if c >= 0x80 {
+		return !textfile.IsBlank(c)
+	}
+	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || strings.ContainsRune("-_$.", c)
 }
 
 // quoted parses a quoted string with the escape sequences of Java's StreamTokenizer. Without a closing quote, it ends at the end of

@@ -25,3 +25,16 @@ func TestJAASErrorsOmitPasswords(t *testing.T) {
 		}
 	}
 }
+
+func TestInvisibleCharactersHideNoJAASOption(t *testing.T) {
+	t.Parallel()
+	entry, err := ParseJAAS(PlainModule + " required \u00a0\u00a0username\u00a0=\u00a0'u'\u200b password='\u00a0p';")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for option, want := range map[string]string{"username": "u", "password": "\u00a0p"} {
+		if got := entry.Options[option]; got != want {
+			t.Errorf("%s is %q, want %q", option, got, want)
+		}
+	}
+}

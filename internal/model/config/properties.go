@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf16"
+	"unicode/utf8"
 
 	"github.com/brolga-io/brolga/internal/base/textfile"
 )
@@ -39,9 +40,10 @@ func ParseFile(path string) (Properties, error) {
 
 // Parse parses Java's .properties syntax (java.util.Properties): `key=value`, `key:value` or
 // `key value`, comments after # or !, lines continued with a backslash, escapes \t \n \r \f
-// \uXXXX. The last value of a key wins. Unlike Java, it reads bytes above 127 as UTF-8.
+// \uXXXX. The last value of a key wins. Unlike Java, it reads bytes above 127 as UTF-8, and invisible
+// characters before a key or a comment, such as the no-break spaces of a web page, are indentation. Values keep theirs.
 //
-// It fails on an invalid \u escape, on more than 4 MiB, and if reader fails.
+// It fails on any other invisible character around a key, on an invalid \u escape, on more than 4 MiB, and if reader fails.
 func Parse(reader io.Reader) (Properties, error) {
 	props := Properties{}
 	in := bufio.NewReader(io.LimitReader(reader, maxPropertiesBytes+1)) // the extra byte reveals a file that is too large
@@ -78,6 +80,9 @@ func logicalLine(in *bufio.Reader) (string, int, error) {
 		line, n, err := naturalLine(in)
 		total += n
 		line = strings.TrimLeft(line, " \t\f")
+		if first { // a continuation line is part of a value
+			line = strings.TrimLeftFunc(line, textfile.IsBlank)
+		}
 		if first && line != "" && (line[0] == '#' || line[0] == '!') {
 			return "", total, err
 		}
@@ -140,15 +145,24 @@ func splitProperty(line string) (key, value string, err error) {
 		}
 	}
 
-	// The separator is white space, or one = or : with optional white space around it.
+	if key, err = unescape(line[:end]); err != nil {
+		return "", "", err
+	}
+	key = strings.TrimLeftFunc(key, textfile.IsBlank) // Java's Properties.store writes an invisible indent as escapes
+
+	// Such a key looks right, but would be ignored as unknown. In Latin-1, a no-break space is a byte that is invalid in UTF-8.
 	rest := strings.TrimLeft(line[end:], " \t\f")
+	hasBlank := strings.ContainsFunc(strings.ReplaceAll(key, " ", ""), textfile.IsBlank) || strings.IndexFunc(rest, textfile.IsBlank) == 0
+	if hasBlank || !utf8.ValidString(key) {
+		key, _, _ = strings.Cut(key, "\u00a0") // a password may follow
+		return "", "", fmt.Errorf("invalid key %+.100q: it has an invisible character in it or after it; retype it, and save as UTF-8", key)
+	}
+
+	// The separator is white space, or one = or : with optional white space around it.
 	if rest != "" && (rest[0] == '=' || rest[0] == ':') {
 		rest = strings.TrimLeft(rest[1:], " \t\f")
 	}
 
-	if key, err = unescape(line[:end]); err != nil {
-		return "", "", err
-	}
 	value, err = unescape(rest)
 	return key, value, err
 }

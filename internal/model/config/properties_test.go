@@ -2,11 +2,13 @@ package config_test
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"strings"
 	"testing"
 	"testing/iotest"
+	"unicode/utf16"
 
 	"github.com/brolga-io/brolga/internal/model/config"
 )
@@ -36,6 +38,11 @@ func TestParseProperties(t *testing.T) {
 		{"UTF-8 as it is", "a=é", config.Properties{"a": "é"}},
 		{"line ends", "a=1\r\nb=2\rc=3\n\rd=4", config.Properties{"a": "1", "b": "2", "c": "3", "d": "4"}},
 		{"the last one wins", "a=1\na=2", config.Properties{"a": "2"}},
+		{"invisible indents", "\u00a0 \u00a0a=1\n\ufeff\u200bb=2\n\u3000\u3164c=3", config.Properties{"a": "1", "b": "2", "c": "3"}},
+		{"invisible indents without a key", "\u00a0# a=1\\\n\u00a0\nb=2\n\x1a", config.Properties{"b": "2"}},
+		{"values keep invisible characters", "a=\u00a0x\u200b\\\n \u00a0y\xa0", config.Properties{"a": "\u00a0x\u200b\u00a0y\xa0"}},
+		{"an escaped indent", `\u00A0\ \u00A0a=\u00A01`, config.Properties{"a": "\u00a01"}},
+		{"an indent of empty Braille patterns", "\u2800\u2800a=1", config.Properties{"a": "1"}},
 		{"empty", "", config.Properties{}},
 	}
 	for _, tt := range tests {
@@ -58,6 +65,14 @@ func TestParsePropertiesErrors(t *testing.T) {
 		{"short unicode escape", strings.NewReader(`a=\u12`), `Malformed \uxxxx encoding.`},
 		{"unicode escape without hex", strings.NewReader(`a=\u12x4`), `Malformed \uxxxx encoding.`},
 		{"unicode escape with a sign", strings.NewReader(`\u+123=1`), `Malformed \uxxxx encoding.`},
+		{"no-break space before the separator", strings.NewReader("a.b\u00a0= 1"), `invalid key "a.b": it has an invisible`},
+		{"no-break space after a space", strings.NewReader("a.b \u00a0= 1"), `invalid key "a.b":`},
+		{"no-break space before a password", strings.NewReader("a.b\u00a0secret"), `invalid key "a.b":`},
+		{"zero-width space in a key", strings.NewReader("a.\u200bb=1"), `invalid key "a.\u200bb":`},
+		{"escaped no-break space after a key", strings.NewReader(`a.b\u00A0=1`), `invalid key "a.b":`},
+		{"escaped zero-width space in a key", strings.NewReader(`a.\u200Bb=1`), `invalid key "a.\u200bb":`},
+		{"no-break space in Latin-1", strings.NewReader("\xa0a.b=1"), `invalid key "\xa0a.b":`},
+		{"UTF-16 without a mark", strings.NewReader("a\x00=\x001\x00"), `invalid key "a\x00":`},
 		{"too large", strings.NewReader(strings.Repeat("a=1\n", 1<<20) + "\n"), "exceeds 4194304 bytes"},
 		{"failing reader", iotest.ErrReader(broken), "broken disk"},
 	}
@@ -83,7 +98,10 @@ func FuzzParse(f *testing.F) {
 		}
 		var out strings.Builder
 		for k, v := range props {
-			out.WriteString(escaped(k) + "=" + escaped(v) + "\n")
+			for _, unit := range utf16.Encode([]rune(k)) {
+				fmt.Fprintf(&out, `\u%04x`, unit)
+			}
+			out.WriteString("=" + escaped(v) + "\n")
 		}
 		again, err := config.Parse(strings.NewReader(out.String()))
 		if err != nil || !maps.Equal(again, props) {

@@ -9,7 +9,7 @@ import (
 // rule in deploy/monitoring/alerts.yml. It does not apply to notices, which have no rule.
 func (n Name) AlertAfter() time.Duration {
 	switch n {
-	case CertificateExpired, CertificateExpiring, LogDirOffline, DiskFull, BackupDamaged,
+	case CertificateExpired, CertificateExpiring, LogDirOffline, DiskFull, DiskFailed, BrokerFlapping, BackupDamaged,
 		MirrorFailed, MirrorSourceWritten, MirrorOffsetsStale,
 		GroupBlocked, GroupLate, GroupLateWithoutMembers, QueueRetentionShort, QueueRecordsDropped, QueueDeadLettersUncopied,
 		QueueDeadLetters, QueueAttemptsUsed, ConnectorFailed:
@@ -76,7 +76,7 @@ func (n Name) hiddenBy() []Name {
 	case CertificateExpiring:
 		return []Name{BrokerDown, BrokerUnreachable, CertificateExpired}
 	default: // what the brokers say about themselves
-		return []Name{BrokerDown, BrokerUnreachable}
+		return []Name{BrokerDown, BrokerUnreachable, DiskUnresponsive}
 	}
 }
 

@@ -33,7 +33,8 @@ func (e *evaluation) checkUnreachable(brokers Brokers) {
 		Name:    ClusterUnreachable,
 		Count:   1,
 		Summary: "no broker is reachable",
-		Remedy:  "Start the brokers. If they are running, check the bootstrap address, the security settings and the network.",
+		Remedy: "Start the brokers. If they are running, check the bootstrap address, the security settings and the network. " +
+			"A broker exits if its only disk fails, and the end of its log then has the error.",
 	}
 
 	for _, broker := range brokers.List {
@@ -174,7 +175,8 @@ func (e *evaluation) checkQuorum(quorum Quorum, brokers map[BrokerState][]int32,
 				"usually because a majority of the controllers is down or unreachable. " +
 				"Partition leaders cannot be elected and metadata cannot be changed. " +
 				"A new producer may have to wait, because producer IDs come from the controller.",
-			Remedy: "Start the stopped controllers or repair the network between them. " + diagnoseNode,
+			Remedy: "Start the stopped controllers or repair the network between them, unless another finding names their disks. " +
+				diagnoseNode,
 		})
 		return
 	}

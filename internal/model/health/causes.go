@@ -1,14 +1,35 @@
 package health
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
+
+// blameDisks gives a finding about nodes the cause and the remedy of a disk's finding, if that affects all of those nodes. From the
+// outside, such a node looks stopped or cut off, but neither starting it nor repairing the network would help.
+func (e *evaluation) blameDisks() {
+	for _, symptom := range []Name{BrokerDown, BrokerIsolated, BrokerFenced, ControllerDown, BrokerFlapping, FollowerSlow} {
+		for _, cause := range []Name{DiskSlow, DiskFull, DiskUnresponsive, DiskFailed} { // the last one wins
+			finding, disk := e.Find(symptom), e.Find(cause)
+			if finding == nil || disk == nil {
+				continue
+			}
+
+			unaffected := func(id int32) bool { return !slices.Contains(disk.Brokers, id) }
+			if !slices.ContainsFunc(slices.Concat(finding.Brokers, finding.Controllers), unaffected) {
+				finding.CausedBy, finding.Cause, finding.Remedy = cause, disk.Cause, disk.Remedy
+			}
+		}
+	}
+}
 
 // linkCauses sets CausedBy where a failed broker or disk explains a finding. The findings must be sorted.
 func (e *evaluation) linkCauses(brokerCount int) {
 	causeOf := map[int32]Name{}
-	for _, name := range []Name{BrokerFenced, DiskFull, LogDirOffline, BrokerIsolated, BrokerDown} { // the last one wins
+	for _, name := range []Name{BrokerFenced, DiskFull, LogDirOffline, DiskUnresponsive, BrokerIsolated, BrokerDown} { // the last one wins
 		if finding := e.Find(name); finding != nil {
 			for _, id := range finding.Brokers {
-				causeOf[id] = name
+				causeOf[id] = cmp.Or(finding.CausedBy, name)
 			}
 		}
 	}
@@ -31,7 +52,7 @@ func (e *evaluation) linkCauses(brokerCount int) {
 			}
 		case NoQuorum:
 			if down := e.Find(BrokerDown); down != nil && 2*down.Count >= brokerCount {
-				finding.CausedBy = BrokerDown
+				finding.CausedBy = cmp.Or(down.CausedBy, BrokerDown)
 			}
 		case GroupLate, GroupLateWithoutMembers:
 			someAreAvailable := slices.ContainsFunc(finding.Topics, func(topic string) bool { return unavailable[topic] == "" })

@@ -58,7 +58,7 @@ func Evaluate(observed Observations) Report {
 		ReplicaCorrupt, CoordinatorFailed, RebuildBlocked, LostRecords, SchemasLost, CompactionStuck)
 	facts, _ := useSample(e, "broker reports", observed.Facts,
 		OffsetsTopicMissing, BrokerCrashing, FollowerSlow, ClientThrottled, AddressUnresolvable, OverriddenSetting, IgnoredSetting,
-		StrayPartitions)
+		StrayPartitions, DiskFailed, DiskUnresponsive, DiskSlow, BrokerFlapping)
 	mirrors, _ := useSample(e, "mirrors", observed.Mirrors,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale)
 	memory, _ := useSample(e, "memory limits", observed.Memory, MemoryLimit)
@@ -75,7 +75,7 @@ func Evaluate(observed Observations) Report {
 
 	e.Checked = append(e.Checked, StatusUnknown, NotificationsFailing)
 	if brokers.Probed {
-		e.Checked = append(e.Checked, ClusterUnreachable, BrokerUnreachable, BrokerIsolated)
+		e.Checked = append(e.Checked, ClusterUnreachable, BrokerUnreachable, BrokerIsolated, ClockSkew)
 	}
 
 	// An expired certificate can be the reason why no broker is reachable.
@@ -110,6 +110,7 @@ func Evaluate(observed Observations) Report {
 	e.checkStale()
 
 	slices.SortFunc(e.Findings, func(a, b Finding) int { return cmp.Compare(a.Name.rank(), b.Name.rank()) })
+	e.blameDisks()
 	e.linkCauses(len(brokers.List))
 	e.summarize(len(brokers.List), partitions.Total)
 	if observed.GroupsUnwatched && len(e.Findings) == 0 {

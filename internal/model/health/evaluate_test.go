@@ -213,7 +213,17 @@ var faults = []struct {
 	{facts(BrokerFact{Name: OffsetsTopicMissing, Broker: 1, Detail: "Why."}),
 		"No consumer group can work, because broker 1 cannot create __consumer_offsets.", "Why."},
 	{facts(BrokerFact{Name: BrokerCrashing, Detail: "Why."}), "Healthy: 3 brokers, 6 partitions, every replica in sync.", "Why."},
-	{facts(BrokerFact{Name: FollowerSlow, Detail: "Why."}), "Healthy: 3 brokers, 6 partitions, every replica in sync.", "Why."},
+	{facts(BrokerFact{Name: FollowerSlow, Broker: 2, Detail: "Why."}), "Writes with acks=all are waiting for broker 2.", "Why."},
+	{facts(BrokerFact{Name: DiskFailed, Broker: 2, Detail: "Why."}), "A disk has failed on broker 2.", "Why."},
+	{facts(BrokerFact{Name: DiskUnresponsive, Broker: 2, Detail: "Why."}), "A disk is unresponsive on broker 2.", "Why."},
+	{facts(BrokerFact{Name: DiskSlow, Broker: 2, Detail: "Why."}), "A disk is slow on broker 2.", "Why."},
+	{facts(BrokerFact{Name: BrokerFlapping, Broker: 2, Detail: "Why."}), "The cluster keeps losing broker 2.", "Why."},
+	{facts(BrokerFact{Name: ClockSkew, Broker: 2, Detail: "Why."}), "The clock is wrong on broker 2.", "Why."},
+	{facts(BrokerFact{Name: SyncsLimitRate, Broker: 2, Detail: "Why."}), allWell, ""},
+	{func(o *Observations) {
+		o.LogDirs.Value[0].Full, o.LogDirs.Value[0].Shortage = true, "a disk quota is exceeded"
+	},
+		"Disk full on broker 1.", "50.0 GiB of 100 GiB free, but a disk quota is exceeded."},
 	{facts(BrokerFact{Name: ClientThrottled, Detail: "Why."}), "Healthy: 3 brokers, 6 partitions, every replica in sync.", "Why."},
 	{facts(BrokerFact{Name: AddressUnresolvable, Detail: "Why."}), "Healthy: 3 brokers, 6 partitions, every replica in sync.", "Why."},
 	{facts(BrokerFact{Name: OverriddenSetting, Detail: "Why."}), "Healthy: 3 brokers, 6 partitions, every replica in sync.", "Why."},
@@ -306,6 +316,15 @@ func TestConsequencesNameTheirCause(t *testing.T) {
 			degrade(o, 1, 1, 2)
 			stick(o)
 		},
+		"disk_failed< broker_down<disk_failed under_replicated<disk_failed": func(o *Observations) {
+			fail(o, 3, FailedRefused)
+			degrade(o, 1, 1, 2)
+			facts(BrokerFact{Name: DiskFailed, Broker: 3})(o)
+		},
+		"disk_unresponsive< broker_down<": func(o *Observations) {
+			fail(o, 2, FailedRefused)
+			facts(BrokerFact{Name: DiskUnresponsive, Broker: 3})(o)
+		},
 		"broker_down< under_replicated<":        func(o *Observations) { fail(o, 3, FailedRefused); degrade(o, 1, 1, 3) },
 		"disk_full< under_replicated<disk_full": func(o *Observations) { o.LogDirs.Value[0].Full = true; degrade(o, 2, 2, 3) },
 		"broker_down< no_quorum<broker_down under_min_isr<broker_down under_replicated<broker_down group_late<broker_down " +
@@ -387,6 +406,7 @@ func TestEveryFindingHasAlertRuleAndDocumentation(t *testing.T) {
 	// Reachability depends on the observer, so these rules cannot use the finding's own series.
 	derived := map[Name]string{ClusterUnreachable: "up{", BrokerUnreachable: "up{", BrokerIsolated: `{finding="no_quorum"}`}
 	derived[ReplicaCorrupt] = "brolga_replica_corrupt_replicas" // names the broker
+	derived[ClockSkew] = "brolga_server_time_seconds"
 	derived[CompactionStuck] = "uncleanable_partitions_count"
 	for _, name := range Names() {
 		severity := name.Severity()

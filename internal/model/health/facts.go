@@ -26,11 +26,25 @@ type BrokerFact struct {
 	Paths []string `json:"paths,omitempty"`
 }
 
+// Facts is a list of facts.
+type Facts []BrokerFact
+
+// Add appends a fact about a broker, and formats its detail.
+func (f *Facts) Add(name Name, broker int32, format string, args ...any) {
+	*f = append(*f, BrokerFact{Name: name, Broker: broker, Detail: fmt.Sprintf(format, args...)})
+}
+
+// Has reports whether a fact has this name.
+func (f *Facts) Has(name Name) bool {
+	return slices.ContainsFunc(*f, func(fact BrokerFact) bool { return fact.Name == name })
+}
+
 // Names of facts that are not findings.
 const (
-	StoppedCleanly Name = "stopped_cleanly" // Broker is fenced after a controlled shutdown
-	FetchFailing   Name = "fetch_failing"   // Broker cannot fetch from a leader
-	FsyncPending   Name = "fsync_pending"   // nodes of an earlier release keep the cluster on log.durability=os
+	StoppedCleanly Name = "stopped_cleanly"  // Broker is fenced after a controlled shutdown
+	FetchFailing   Name = "fetch_failing"    // Broker cannot fetch from a leader
+	FsyncPending   Name = "fsync_pending"    // nodes of an earlier release keep the cluster on log.durability=os
+	SyncsLimitRate Name = "syncs_limit_rate" // Broker's syncs take long enough to limit a producer that waits for each record
 )
 
 // factCauses maps those facts to the finding whose cause they extend, if it affects their broker.
@@ -54,6 +68,19 @@ var factFindings = map[Name]struct{ summary, remedy string }{
 	OffsetsTopicMissing: {"no consumer group can work, because %s cannot create __consumer_offsets",
 		"Start as many brokers as offsets.topic.replication.factor requires. If the cluster is meant to have fewer, " +
 			"set it to their number on every broker and restart them."},
+	DiskFailed: {"a disk has failed on %s",
+		"Find the error in the kernel's log. Check the mount, and repair or replace the disk, before you start the broker again."},
+	DiskUnresponsive: {"a disk is unresponsive on %s",
+		"Check the volume, the path to it and the kernel's log. The broker resumes by itself when the disk does, and a restart will not help. " +
+			"If the disk does not recover, replace it."},
+	DiskSlow: {"a disk is slow on %s",
+		"Check the volume for exhausted IOPS or burst credits, for other programs that use it, and for errors in the kernel's log. " +
+			"If it stays slow, move the directory to a faster disk, or the partitions to other brokers."},
+	BrokerFlapping: {"the cluster keeps losing %s",
+		"Read the broker's log. Look for a disk that stalls, pauses of the process or its machine, CPU limits, kills for lack of memory, " +
+			"and packet loss on the way to the controllers."},
+	ClockSkew: {"the clock is wrong on %s",
+		"Synchronize the clocks of all nodes, for example with timedatectl set-ntp true. The brokers need no restart."},
 	BrokerCrashing: {"repeated unclean restarts of %s",
 		"Read the end of the broker's log before each restart. If it has no error, look for kills by the system: " +
 			"a memory limit, a failed liveness probe, or too little time to shut down."},

@@ -64,6 +64,12 @@ const (
 	ConnectUnreachable  Name = "connect_unreachable"
 	StatusUnknown       Name = "status_unknown"
 
+	DiskFailed       Name = "disk_failed"
+	DiskUnresponsive Name = "disk_unresponsive"
+	DiskSlow         Name = "disk_slow"
+	BrokerFlapping   Name = "broker_flapping"
+	ClockSkew        Name = "clock_skew"
+
 	QueueDeadLetters         Name = "queue_dead_letters"
 	QueueDeadLettersWaiting  Name = "queue_dead_letters_waiting"
 	QueueDeadLettersUncopied Name = "queue_dead_letters_uncopied"
@@ -99,9 +105,11 @@ const (
 // before their consequences.
 func Names() []Name {
 	return []Name{
-		ClusterUnreachable, CertificateExpired, BrokerDown, NoQuorum, BrokerIsolated, BrokerUnreachable, LogDirOffline, DiskFull,
+		ClusterUnreachable, CertificateExpired, DiskFailed, DiskUnresponsive,
+		BrokerDown, NoQuorum, BrokerIsolated, BrokerUnreachable, LogDirOffline, DiskFull,
 		OfflinePartitions, UnderMinISR, ReplicaCorrupt, CoordinatorFailed, SchemasLost, RemoteDataLost, StorageUnavailable,
 		OffsetsTopicMissing,
+		DiskSlow, BrokerFlapping, FollowerSlow, ClockSkew,
 		ControllerDown, BrokerFenced, RebuildBlocked, UnderReplicated, LostRecords, DiskLow, CompactionStuck, MemoryLimit,
 		UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, TablesNotResumed, LazyCopy, CertificateExpiring,
@@ -112,7 +120,7 @@ func Names() []Name {
 		TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing,
 		WritesRejected, ConnectorFailed, ConnectUnreachable, NotificationsFailing,
 		StatusUnknown,
-		BrokerCrashing, FollowerSlow, ClientThrottled, AddressUnresolvable, OverriddenSetting, IgnoredSetting, StrayPartitions,
+		BrokerCrashing, ClientThrottled, AddressUnresolvable, OverriddenSetting, IgnoredSetting, StrayPartitions,
 		ClientsFailing, ReplicasMoving, GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned,
 	}
 }
@@ -131,13 +139,13 @@ const (
 
 // Severity returns the severity of all findings with this name, which must be one of Names.
 func (n Name) Severity() Severity {
-	// In the order of Names, the warnings start at ControllerDown and end before StatusUnknown.
+	// In the order of Names, the warnings start at DiskSlow and end before StatusUnknown.
 	switch {
 	case n == StatusUnknown:
 		return Unknown
 	case n.rank() > StatusUnknown.rank():
 		return Notice
-	case n.rank() < ControllerDown.rank():
+	case n.rank() < DiskSlow.rank():
 		return Critical
 	}
 	return Warning
@@ -169,8 +177,9 @@ type Finding struct {
 	Groups      []string
 	Connectors  []string
 	Records     []Record
-	Mirror      string // the first affected mirror
-	Producer    *int64 // the producer of a blocking transaction
+	Letters     []string // the topics with the letters of QueueDeadLetters
+	Mirror      string   // the first affected mirror
+	Producer    *int64   // the producer of a blocking transaction
 	// Quotas has the entities of the affected quotas, like BrokerFact.Quota. It may have duplicates.
 	Quotas []map[string]string
 

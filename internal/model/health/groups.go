@@ -26,6 +26,10 @@ type Group struct {
 	Committing bool  `json:"committing"`
 	CatchingUp bool  `json:"catchingUp"`
 
+	// Workload is nil unless the leaders of a share group report it. Succeeding is set if a job has succeeded in the last half of the limit.
+	Workload   *Workload `json:"workload,omitempty"`
+	Succeeding bool      `json:"succeeding,omitempty"`
+
 	Abandoned bool `json:"abandoned"` // it has had neither members nor commits for a day
 }
 
@@ -44,6 +48,10 @@ type Wait struct {
 	Stopped time.Duration `json:"stopped"`
 	// Unconfirmed is set if the observer could not read the partition and the backlog has not grown, so it may be only markers.
 	Unconfirmed bool `json:"unconfirmed"`
+	// Job is the zero value unless this is a share group.
+	Job OldestJob `json:"job,omitzero"`
+	// Unread is set if the group has members, but none of them subscribes to the topic.
+	Unread bool `json:"unread,omitempty"`
 }
 
 // GroupWait is a Wait that a finding names.
@@ -58,8 +66,12 @@ func (w GroupWait) describe() string {
 	if w.Limit >= 0 {
 		limit = "the limit is " + wording.FormatDuration(w.Limit)
 	}
-	return fmt.Sprintf("Offset %d of %s-%d has waited at least %s for group %s to commit it; %s.",
-		w.Offset, w.Topic, w.Partition, wording.FormatDuration(w.Duration), w.Group, limit)
+	verb := "commit"
+	if w.Type == "share" {
+		verb = "complete"
+	}
+	return fmt.Sprintf("Offset %d of %s-%d has waited at least %s for group %s to %s it; %s.%s",
+		w.Offset, w.Topic, w.Partition, wording.FormatDuration(w.Duration), w.Group, verb, limit, w.Job.describe())
 }
 
 // Restrict returns the group without the topics that are not visible.
@@ -150,12 +162,14 @@ func (g Group) Finding() *Finding {
 func (g Group) advice(name Name) string {
 	late := g.late()
 	switch {
+	case name == GroupLateWithoutMembers && g.Type == "share":
+		return "It has no workers. "
 	case name != GroupLate:
 		return ""
-	case g.Restarting && (late[0].Stopped > 0 || g.Members == 0):
+	case g.Restarting && (g.Members == 0 || (late[0].Stopped > 0 && g.Workload == nil)): // a queue's own facts say more
 		return "Its members keep leaving and joining: look for crashes, and for processing that takes longer than max.poll.interval.ms. "
 	case g.Type == "share":
-		return "Add consumers or speed them up. "
+		return g.queueAdvice(late[0])
 	case late[0].Stopped > 0:
 		return "If a consumer is stuck or fails on a record, fix it, or stop the group and skip the record. "
 	case len(g.Waits) == 1:
@@ -241,6 +255,8 @@ func (g Group) Explain() string {
 // explainCommits describes the group's commits in the partition of wait. late is set if the group is late in any partition.
 func (g Group) explainCommits(wait Wait, late bool) string {
 	switch {
+	case g.Workload != nil:
+		return g.explainWorkload()
 	case g.CatchingUp:
 		return "Its commits are advancing faster than records arrive."
 	case wait.Stopped > 0 && late && g.Committing:
@@ -261,11 +277,14 @@ const maxGroupCards = 10
 // checkGroups merges the findings of all groups by name. truncated is set if more groups are late.
 func (e *evaluation) checkGroups(groups []Group, truncated bool) {
 	byName := map[Name][]Finding{}
-	overtaken := map[Name][]string{}
+	overtaken, advice := map[Name][]string{}, map[Name][]string{}
 	for _, g := range groups {
 		if f := g.Finding(); f != nil {
 			byName[f.Name] = append(byName[f.Name], *f)
 			overtaken[f.Name] = append(overtaken[f.Name], g.overtaken()...)
+			if text := g.advice(f.Name); g.Type == "share" && text != "" && len(advice[f.Name]) < maxGroupCards {
+				advice[f.Name] = append(advice[f.Name], "Group "+g.Name+": "+text)
+			}
 		}
 	}
 
@@ -279,7 +298,7 @@ func (e *evaluation) checkGroups(groups []Group, truncated bool) {
 			Name:    name,
 			Count:   len(findings),
 			Summary: fmt.Sprintf("%d groups are %s", len(findings), groupFindings[name].many),
-			Remedy:  OvertakenRemedy(overtaken[name]...) + groupFindings[name].remedy,
+			Remedy:  OvertakenRemedy(overtaken[name]...) + strings.Join(advice[name], "") + groupFindings[name].remedy,
 			Command: findings[0].Command,
 			Since:   findings[0].Since,
 		}

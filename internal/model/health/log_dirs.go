@@ -66,6 +66,11 @@ func (e *evaluation) checkLogDirs(dirs []LogDir) {
 			if !dir.Offline && dir.Usable/2 < dir.Reserve {
 				state += fmt.Sprintf(", and log.dir.reserve.bytes is %s", wording.FormatBytes(dir.Reserve))
 			}
+			if dir.Shortage != "" && dir.Full {
+				state += ", but " + dir.Shortage
+				finding.Remedy = "Check df -i and the quotas of the broker's user and directory. " +
+					"Delete other files, raise the quota or enlarge the volume. The broker then resumes by itself."
+			}
 			cause := fmt.Sprintf("Log directory %s on broker %d %s.", dir.Path, dir.Broker, state)
 			if dir.Largest != "" {
 				cause += fmt.Sprintf(" Its largest topic is %s (%s).", dir.Largest, wording.FormatBytes(dir.LargestBytes))

@@ -169,15 +169,18 @@ type Partition struct {
 // LogDir is a log directory. Sizes are in bytes and describe its volume; Total is not positive if
 // they are unknown.
 type LogDir struct {
-	Broker        int32
-	Path          string
-	Offline       bool
-	Total, Usable int64
-	Reserve       int64 // free space below which the broker rejects client writes
-	Full          bool  // the broker is known to reject client writes, regardless of the sizes
+	Broker  int32  `json:"broker"`
+	Path    string `json:"path"`
+	Offline bool   `json:"-"`
+	Total   int64  `json:"total"`
+	Usable  int64  `json:"usable"`
+	Reserve int64  `json:"reserve"` // free space below which the broker rejects client writes
+	Full    bool   `json:"full"`    // the broker is known to reject client writes, regardless of the sizes
+	// Shortage is a clause that says what a directory that is Full lacks, unless that is free bytes.
+	Shortage string `json:"shortage,omitempty"`
 	// Largest is the topic that uses the most space, and LargestBytes how much. It is "" unless Problem reports a lack of space.
-	Largest      string
-	LargestBytes int64
+	Largest      string `json:"-"`
+	LargestBytes int64  `json:"-"`
 }
 
 // Certificate is the certificate that a node presents on a listener, or that of its authority.

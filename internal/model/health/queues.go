@@ -41,6 +41,8 @@ type QueueProblem struct {
 	// of other such records in its partition.
 	UntilMs int64 `json:"untilMs,omitempty"`
 	Others  int   `json:"others,omitempty"`
+	// Failure is why the last delivery of the record At has failed, or for QueueDeadLetters, that of the latest letter's record. It may be "".
+	Failure string `json:"failure,omitempty"`
 }
 
 // Record is the position of a record. The zero value stands for none.
@@ -84,7 +86,8 @@ var queueFindings = map[Name]struct{ predicate, cause, remedy string }{
 	QueueAttemptsUsed: {"kept retrying records that have used their attempts",
 		"In group %[1]s, %[4]s of topic %[2]s has used its attempts, and holds up its key. " +
 			"It is retried until %[6]s at the latest, and dead-lettered if it still fails then.",
-		"Find out why the members fail. To give up such records sooner, lower the group's share.retry.duration.ms."},
+		"Find out why the members fail; brolga job list shows the records. To give them up, use brolga job skip, or lower the group's " +
+			"share.retry.duration.ms."},
 	QueueKeyBacklog: {"built up a large backlog behind a key",
 		"In group %[1]s, so many records of topic %[2]s wait for an earlier one with their key that other keys may have to wait too. " +
 			"The most wait for %[4]s.",
@@ -102,7 +105,8 @@ var queueFindings = map[Name]struct{ predicate, cause, remedy string }{
 const (
 	blockedCause = "Group %[1]s receives no new records from a partition of topic %[2]s, because too many wait for an earlier record " +
 		"with their key. The most wait for %[4]s."
-	backlogRemedy = "Find out why that record is not accepted, or why its key has so many records."
+	backlogRemedy = "Find out why that record is not accepted, or why its key has so many records. " +
+		"brolga job list shows the key, and brolga job skip dead-letters its records."
 	blockedRemedy = backlogRemedy + " If many keys are failing, a higher share.partition.max.record.locks lets the others continue."
 )
 
@@ -113,7 +117,7 @@ const expiredRemedy = "Start the group's members or add more, or raise the topic
 func (e *evaluation) checkQueues(problems []QueueProblem) {
 	problems = slices.SortedFunc(slices.Values(problems), QueueProblem.Compare)
 	for name, text := range queueFindings {
-		var groups, topics, causes, remedies []string
+		var groups, topics, letters, causes, remedies []string
 		var blockers []Record
 		for _, p := range problems {
 			if p.Name != name {
@@ -130,11 +134,17 @@ func (e *evaluation) checkQueues(problems []QueueProblem) {
 			if p.At != (Record{}) && name != QueueKeysUnreadable {
 				blockers = append(blockers, p.At)
 			}
+			if name == QueueDeadLetters {
+				letters = append(letters, p.DeadLetterTopic)
+			}
 			until := time.UnixMilli(p.UntilMs).UTC().Format("2006-01-02 15:04 UTC")
 			groups = append(groups, p.Group)
 			topics = append(topics, p.Topic)
 			remedies = append(remedies, remedy)
 			cause = fmt.Sprintf(cause, p.Group, p.Topic, p.Reason, p.At, p.DeadLetterTopic, until)
+			if p.Failure != "" {
+				cause += " The last failure: " + p.Failure + "."
+			}
 			if p.Others > 0 {
 				cause += fmt.Sprintf(" That partition has %d more like it.", p.Others)
 			}
@@ -151,6 +161,7 @@ func (e *evaluation) checkQueues(problems []QueueProblem) {
 			Groups:  groups,
 			Topics:  distinct(topics),
 			Records: blockers,
+			Letters: distinct(letters),
 			Cause:   joinSentences(causes),
 			Remedy:  strings.Join(distinct(remedies), " "),
 			Summary: pluralize(len(groups), "share group "+groups[0], wording.Count(len(groups), "share group")) + " " + text.predicate,

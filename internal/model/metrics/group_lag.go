@@ -22,6 +22,9 @@ type GroupLag struct {
 	Lag int64
 	// Wait is how long the oldest of them has waited.
 	Wait time.Duration
+	// IsQueue is set for a share group whose leaders report the jobs that could start now, and the members that hold jobs.
+	IsQueue         bool
+	Startable, Busy int64
 }
 
 // GroupLags returns the lag of all groups, or false if this process does not export it. Unlike a Source, it may send requests.
@@ -34,7 +37,9 @@ func collectGroupLags(out *emitter, source GroupLags) {
 	wait := out.desc("brolga_consumergroup_wait_seconds", "Time that the oldest of a group's uncommitted records in a topic has waited.",
 		"consumergroup", "topic")
 	omitted := out.desc("brolga_consumergroup_omitted", "Number of pairs of a group and a topic whose lag is not exported.")
-	if lag == nil && wait == nil && omitted == nil {
+	startable := out.desc("brolga_share_startable_jobs", "Jobs that idle workers of a share group could start now.", "consumergroup", "topic")
+	busy := out.desc("brolga_share_busy_workers", "Members of a share group that hold jobs of a topic.", "consumergroup", "topic")
+	if cmp.Or(lag, wait, omitted, startable, busy) == nil {
 		return // none was requested, and source may be slow
 	}
 
@@ -54,6 +59,10 @@ func collectGroupLags(out *emitter, source GroupLags) {
 	for _, g := range all {
 		out.value(lag, float64(g.Lag), g.Group, g.Topic)
 		out.value(wait, g.Wait.Seconds(), g.Group, g.Topic)
+		if g.IsQueue {
+			out.value(startable, float64(g.Startable), g.Group, g.Topic)
+			out.value(busy, float64(g.Busy), g.Group, g.Topic)
+		}
 	}
 	out.value(omitted, float64(total-len(all)))
 }

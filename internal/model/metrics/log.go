@@ -21,7 +21,8 @@ type Log struct {
 type DirSpace struct {
 	Path                   string
 	Total, Usable, Reserve int64
-	Full                   bool // client writes are rejected
+	Full                   bool   // client writes are rejected
+	Shortage               string // a clause that says what a full volume lacks, unless that is free bytes
 }
 
 // PartitionLog describes the log of a partition.

@@ -11,6 +11,7 @@ type Server struct {
 	BrokerState            Source[int]              // Kafka's BrokerState
 	CertificateExpiry      Source[map[string]int64] // Unix seconds, by listener
 	Build                  Source[Build]
+	ClockMs                Source[int64] // Unix milliseconds
 }
 
 // Build identifies the running binary.
@@ -41,6 +42,9 @@ func (s *Server) collect(out *emitter) {
 
 	if b, ok := s.Build.call(); ok {
 		out.value(out.desc("brolga_build_info", "Always 1. The labels identify the build.", "version", "commit"), 1, b.Version, b.Commit)
+	}
+	if ms, ok := s.ClockMs.call(); ok {
+		out.value(out.desc("brolga_server_time_seconds", "The time on the node's clock, in Unix seconds."), float64(ms)/1000)
 	}
 	if state, ok := s.BrokerState.call(); ok {
 		out.gauge("kafka_server_kafkaserver_brokerstate", "Broker state: 2 (RECOVERY) or 3 (RUNNING).", state)

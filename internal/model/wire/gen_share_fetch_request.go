@@ -16,6 +16,11 @@ type ShareFetchRequest struct {
 	IsRenewAck          bool // versions 2+
 	Topics              []ShareFetchRequestFetchTopic
 	ForgottenTopicsData []ShareFetchRequestForgottenTopic
+	WantsPostponing     bool   // versions 2+, tag 10000
+	Postponement        int8   // versions 2+, tag 10001
+	RetryAfterMs        int32  // versions 2+, tag 10002
+	FailureReason       string // versions 2+, tag 10003
+	SinceSuccessMs      int32  // versions 2+, tag 10004
 }
 
 // APIKey implements Request.
@@ -35,6 +40,11 @@ func (m *ShareFetchRequest) SetDefaults() {
 	m.IsRenewAck = false
 	m.Topics = m.Topics[:0]
 	m.ForgottenTopicsData = m.ForgottenTopicsData[:0]
+	m.WantsPostponing = false
+	m.Postponement = 0
+	m.RetryAfterMs = 0
+	m.FailureReason = ""
+	m.SinceSuccessMs = 0
 }
 
 // Decode implements Message.
@@ -60,7 +70,42 @@ func (m *ShareFetchRequest) Decode(r *Reader, version int16) {
 		m.ForgottenTopicsData = extend(m.ForgottenTopicsData, n)
 		m.ForgottenTopicsData[len(m.ForgottenTopicsData)-1].decode(r, version)
 	}
-	r.skipTags()
+	for tags := r.tags(); tags.next(r); {
+		switch tags.tag {
+		case 10000:
+			if version == 2 {
+				m.WantsPostponing = r.Bool()
+			} else {
+				tags.skip(r)
+			}
+		case 10001:
+			if version == 2 {
+				m.Postponement = r.Int8()
+			} else {
+				tags.skip(r)
+			}
+		case 10002:
+			if version == 2 {
+				m.RetryAfterMs = r.Int32()
+			} else {
+				tags.skip(r)
+			}
+		case 10003:
+			if version == 2 {
+				m.FailureReason = r.string(true)
+			} else {
+				tags.skip(r)
+			}
+		case 10004:
+			if version == 2 {
+				m.SinceSuccessMs = r.Int32()
+			} else {
+				tags.skip(r)
+			}
+		default:
+			tags.skip(r)
+		}
+	}
 }
 
 // Append implements Message.
@@ -85,7 +130,38 @@ func (m *ShareFetchRequest) Append(dst []byte, version int16) []byte {
 	for i := range m.ForgottenTopicsData {
 		dst = m.ForgottenTopicsData[i].append(dst, version)
 	}
+	count, field := len(dst), 0
 	dst = append(dst, 0)
+	if version == 2 && m.WantsPostponing {
+		dst[count]++
+		dst, field = beginTag(dst, 10000)
+		dst = AppendBool(dst, m.WantsPostponing)
+		dst = endTag(dst, field)
+	}
+	if version == 2 && m.Postponement != 0 {
+		dst[count]++
+		dst, field = beginTag(dst, 10001)
+		dst = AppendInt8(dst, m.Postponement)
+		dst = endTag(dst, field)
+	}
+	if version == 2 && m.RetryAfterMs != 0 {
+		dst[count]++
+		dst, field = beginTag(dst, 10002)
+		dst = AppendInt32(dst, m.RetryAfterMs)
+		dst = endTag(dst, field)
+	}
+	if version == 2 && m.FailureReason != "" {
+		dst[count]++
+		dst, field = beginTag(dst, 10003)
+		dst = appendString(dst, m.FailureReason, true)
+		dst = endTag(dst, field)
+	}
+	if version == 2 && m.SinceSuccessMs != 0 {
+		dst[count]++
+		dst, field = beginTag(dst, 10004)
+		dst = AppendInt32(dst, m.SinceSuccessMs)
+		dst = endTag(dst, field)
+	}
 	return dst
 }
 

@@ -10,6 +10,7 @@ type ShareFetchResponse struct {
 	AcquisitionLockTimeoutMs int32
 	Responses                []ShareFetchResponseShareFetchableTopicResponse
 	NodeEndpoints            []ShareFetchResponseNodeEndpoint
+	OffersPostponing         bool // versions 2+, tag 10000
 }
 
 // SetDefaults implements Message.
@@ -20,6 +21,7 @@ func (m *ShareFetchResponse) SetDefaults() {
 	m.AcquisitionLockTimeoutMs = 0
 	m.Responses = m.Responses[:0]
 	m.NodeEndpoints = m.NodeEndpoints[:0]
+	m.OffersPostponing = false
 }
 
 // Decode implements Message.
@@ -37,7 +39,18 @@ func (m *ShareFetchResponse) Decode(r *Reader, version int16) {
 		m.NodeEndpoints = extend(m.NodeEndpoints, n)
 		m.NodeEndpoints[len(m.NodeEndpoints)-1].decode(r, version)
 	}
-	r.skipTags()
+	for tags := r.tags(); tags.next(r); {
+		switch tags.tag {
+		case 10000:
+			if version == 2 {
+				m.OffersPostponing = r.Bool()
+			} else {
+				tags.skip(r)
+			}
+		default:
+			tags.skip(r)
+		}
+	}
 }
 
 // Append implements Message.
@@ -54,7 +67,14 @@ func (m *ShareFetchResponse) Append(dst []byte, version int16) []byte {
 	for i := range m.NodeEndpoints {
 		dst = m.NodeEndpoints[i].append(dst, version)
 	}
+	count, field := len(dst), 0
 	dst = append(dst, 0)
+	if version == 2 && m.OffersPostponing {
+		dst[count]++
+		dst, field = beginTag(dst, 10000)
+		dst = AppendBool(dst, m.OffersPostponing)
+		dst = endTag(dst, field)
+	}
 	return dst
 }
 

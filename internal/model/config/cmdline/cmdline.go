@@ -1,16 +1,10 @@
 package cmdline
 
 import (
-	"fmt"
-	"log/slog"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
-
-	"github.com/brolga-io/brolga/internal/base/textfile"
-	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // Normalize rewrites -name as --name, and --bootstrap as --bootstrap-server, except in the value of another option.
@@ -33,31 +27,4 @@ func Normalize(flags *pflag.FlagSet, args []string) []string {
 		}
 	}
 	return args
-}
-
-// ReadSecurity returns the Security and the bootstrap.servers of a --command-config file, with config providers resolved.
-func ReadSecurity(path string) (security config.Properties, servers string, _ error) {
-	props, err := config.ParseFile(path)
-	if err != nil {
-		return nil, "", err
-	}
-	if props, err = props.Resolve(config.Sources{Env: os.LookupEnv, File: textfile.Read}); err != nil {
-		return nil, "", fmt.Errorf("failed to read %s: %w", path, err)
-	}
-	return Security(props), props["bootstrap.servers"], nil
-}
-
-// Security returns the client properties that configure TLS and SASL. It omits the others, such as timeouts, so that a service accepts
-// the file of any other client. It logs a warning for those that may be misspelled security settings.
-func Security(props map[string]string) config.Properties {
-	security := config.Properties{}
-	for key, value := range props {
-		switch family, _, _ := strings.Cut(key, "."); {
-		case slices.Contains(config.ClientSecurityKeys, key):
-			security[key] = strings.TrimSpace(value)
-		case family == "ssl", family == "sasl", family == "security":
-			slog.Warn("Ignoring an unknown client property", "key", key)
-		}
-	}
-	return security
 }
