@@ -35,6 +35,7 @@ func adminOperations() map[string]adminHandler {
 		adminapi.RestoreExpiryOperation:    adminOperation(servedLocally, auth.Alter, (*API).restoreExpiry),
 		adminapi.RestoreStatusOperation:    adminOperation(servedLocally, auth.Describe, (*API).restoreStatus),
 		adminapi.ReplicaStatusOperation:    adminOperation(servedLocally, auth.Describe, (*API).replicaStatus),
+		adminapi.DiskFailureOperation:      adminOperation(servedLocally, auth.ClusterAction, (*API).diskFailure),
 		adminapi.ConfiguredUsersOperation:  adminOperation(servedLocally, auth.Describe, (*API).configuredUsers),
 		adminapi.ClientErrorsOperation:     adminOperation(servedByBoth, auth.Describe, (*API).listClientErrors),
 		adminapi.RoleListOperation:         adminOperation(servedLocally, auth.Describe, (*API).listRoles),
@@ -73,6 +74,10 @@ func adminOperations() map[string]adminHandler {
 		adminapi.TableStatusOperation:      selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).tableStatus)),
 		adminapi.LagExportOperation:        adminOperation(servedLocally, auth.Describe, (*API).lagExport),
 		adminapi.GroupWaitsOperation:       selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).groupWaits)),
+		adminapi.ListJobsOperation:         jobOperation(auth.Describe, (*API).listJobs),
+		adminapi.RetryJobsOperation:        jobOperation(auth.Read, (*API).retryJobs),
+		adminapi.SkipJobsOperation:         jobOperation(auth.Read, (*API).skipJobs),
+		adminapi.ContinueSkipOperation:     jobOperation(auth.Read, (*API).continueSkip),
 		share.ResumeOperation:              adminOperation(servedLocally, auth.ClusterAction, (*API).resumeQueue),
 		txn.SettledOperation:               adminOperation(servedLocally, auth.ClusterAction, (*API).settledTransactions),
 	}

@@ -33,7 +33,10 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 			adminapi.MirrorPauseOperation, adminapi.MirrorResumeOperation, adminapi.MirrorVerifiedOperation,
 			adminapi.MirrorPromoteOperation, adminapi.MirrorFailoverOperation, adminapi.MirrorSyncGroupOperation,
 		},
-		auth.ClusterAction: {txn.SettledOperation, adminapi.RestoreSpaceOperation, adminapi.MirrorPeerOperation, share.ResumeOperation},
+		auth.ClusterAction: {
+			txn.SettledOperation, adminapi.RestoreSpaceOperation, adminapi.MirrorPeerOperation, share.ResumeOperation,
+			adminapi.DiskFailureOperation,
+		},
 	}
 	untested := adminOperations()
 	for permission, operations := range required {
@@ -88,6 +91,9 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 	delete(untested, adminapi.SchemaAddressOperation) // see TestEveryClientCanFindTheRegistry
 	delete(untested, adminapi.QueueStatusOperation)   // see TestQueuesAreFilteredByPermissions
 	delete(untested, adminapi.GroupWaitsOperation)    // see TestGroupWaitsAreFilteredByPermissions
+	for operation := range jobOperations {            // see TestJobsRequirePermissionsOnTheGroupAndTheTopic
+		delete(untested, operation)
+	}
 	for operation := range untested {
 		t.Errorf("the permission of %s is not tested", operation)
 	}
@@ -97,7 +103,9 @@ func TestEveryClientCanFindTheRegistry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.api.Authorizer = &auth.Authorizer{}
-		b.api.Registry.Store(&Registry{URL: "u", HasSubjects: func(context.Context, string) (bool, error) { return true, nil }})
+		b.api.Registry.Store(&Registry{URL: "u", Subjects: func(context.Context, string) (adminapi.TopicSubjects, error) {
+			return adminapi.TopicSubjects{Subjects: adminapi.SomeSubjects}, nil
+		}})
 		const topic = 2
 		b.apply(allow(1, topic, "own", auth.Write))
 		for name, want := range map[string]string{"": `{"listener":"u"}`, "own": `{"listener":"u","subjects":"some"}`, "other": ""} {

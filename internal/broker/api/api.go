@@ -78,6 +78,8 @@ type Options struct {
 	ExplainCleanup func(*metadata.Image, *metadata.Topic) cleanup.Outlook
 	// ReplicaStatus returns the problems of this node's replicas. It may be nil.
 	ReplicaStatus func() adminapi.ReplicaStatus
+	// DiskFailed records why another broker is shutting down. It may be nil.
+	DiskFailed func(adminapi.DiskFailure)
 	// TableStatus is nil unless the node is a broker.
 	TableStatus TableStatusFunc
 	// ConfiguredUsers are the users whose passwords come from this node's configuration.

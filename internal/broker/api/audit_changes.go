@@ -93,6 +93,9 @@ func (a *API) isAudited(c *Call, req wire.Request) bool {
 	case *wire.WriteTxnMarkersRequest: // a marker that does not come from a coordinator is an administrator's
 		return !a.fromNode(c)
 	case *wire.AdminRequest:
+		if req.Operation == adminapi.RetryJobsOperation || req.Operation == adminapi.SkipJobsOperation { // like a reset, they require READ
+			return true
+		}
 		permission := a.adminOperations[req.Operation].permission
 		// These operations require ALTER, but change nothing.
 		readOnly := []string{adminapi.BackupTopicsOperation, adminapi.RestorePlanOperation, adminapi.RestoreExpiryOperation}

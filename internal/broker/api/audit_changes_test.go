@@ -46,7 +46,8 @@ func TestEveryAdminOperationIsAudited(t *testing.T) {
 	exempt := []string{
 		adminapi.BackupTopicsOperation, adminapi.RestorePlanOperation, adminapi.RestoreExpiryOperation, adminapi.RestoreSpaceOperation,
 		adminapi.MirrorPeerOperation, adminapi.SchemaHighestOperation,
-		txn.SettledOperation, share.ResumeOperation,
+		txn.SettledOperation, share.ResumeOperation, adminapi.DiskFailureOperation,
+		adminapi.ContinueSkipOperation, // the event of the skip has its jobs
 		// The schema registry audits the requests that lead to these.
 		adminapi.SchemaReserveOperation, adminapi.SchemaRecordOperation, adminapi.SchemaCheckpointOperation,
 	}
@@ -58,8 +59,12 @@ func TestEveryAdminOperationIsAudited(t *testing.T) {
 			if h.permission == auth.Describe || h.permission == auth.DescribeConfigs || slices.Contains(exempt, name) {
 				continue
 			}
-			b.client().roundTrip(&wire.AdminRequest{Operation: name, Arguments: []byte(`["x"]`)}, 0, &wire.DocumentResponse{})
-			want := fmt.Sprintf(`"request":%q,"outcome":%q,"details":["x"]`, name, outcome)
+			arguments := `["x"]`
+			if jobOperations[name] { // its permission depends on them
+				arguments = `{"group":"g","offsets":[7]}`
+			}
+			b.client().roundTrip(&wire.AdminRequest{Operation: name, Arguments: []byte(arguments)}, 0, &wire.DocumentResponse{})
+			want := fmt.Sprintf(`"request":%q,"outcome":%q,"details":%s`, name, outcome, arguments)
 			if got := events.take(); !strings.Contains(got, want) {
 				t.Errorf("%q lacks %s", got, want)
 			}

@@ -21,7 +21,8 @@ func (a *API) queueStatus(c *Call, query adminapi.QueueQuery) (adminapi.QueueSta
 	for i, q := range query.Queues {
 		t := c.Image.TopicByName(q.Topic)
 		if t != nil && a.Shares != nil && a.mayDescribeQueue(c, q.Group, q.Topic) {
-			statuses[i], _ = a.Shares.Status(t.ID, q) // nil if this broker is not the leader
+			a.Shares.ReadKeys(q.Group, t.ID, q.Partition, c.Conn.Memory(), 0) // for the jobs that could start
+			statuses[i], _ = a.Shares.Status(t.ID, q)                         // nil if this broker is not the leader
 		}
 	}
 	return adminapi.QueueStatuses{Statuses: statuses}, nil

@@ -14,15 +14,17 @@ import (
 type Registry struct {
 	// URL, if not "", replaces schema.registry.listener, so that tools find a registry whose port the system chose.
 	URL string
-	// HasSubjects reports whether there is a subject for the keys or values of a topic.
-	HasSubjects func(ctx context.Context, topic string) (bool, error)
+	// Subjects catches up with the cluster's schemas until ctx ends, and describes those of a topic. It fails if it has never caught up.
+	Subjects func(ctx context.Context, topic string) (adminapi.TopicSubjects, error)
+	// Private means that the registry serves no clients, and must not connect while the cluster has no schemas.
+	Private bool
 }
 
 // subjectsTimeout limits the wait for a registry that is loading its schemas.
 const subjectsTimeout = 3 * time.Second
 
 // schemaAddress implements adminapi.SchemaAddressOperation.
-func (a *API) schemaAddress(c *Call, query adminapi.SchemaTopic) (result adminapi.SchemaAddress, _ error) {
+func (a *API) schemaAddress(c *Call, query adminapi.SchemaTopic) (result adminapi.SchemaAddress, err error) {
 	if query.Topic != "" && !a.checkTopicAccess(c, auth.Describe, query.Topic) {
 		return result, wire.Errorf(wire.TopicAuthorizationFailed, "%s needs the Describe permission on the topic.", c.principal())
 	}
@@ -34,27 +36,32 @@ func (a *API) schemaAddress(c *Call, query adminapi.SchemaTopic) (result adminap
 	}
 
 	if query.Topic != "" {
-		result.Subjects = subjectsOf(c, registry, query.Topic)
+		result.TopicSubjects, err = subjectsOf(c, registry, query.Topic)
 	}
-	return result, nil
+	return result, err
 }
 
-// subjectsOf reports whether the registry has subjects for a topic. registry is nil if this process runs none.
-func subjectsOf(c *Call, registry *Registry, topic string) adminapi.Subjects {
-	if registry == nil && c.Image.TopicByName(metadata.SchemasTopic) == nil {
-		return adminapi.NoSubjects
+var errSchemasNotLoaded = wire.Errorf(wire.CoordinatorLoadInProgress, "The broker has not been able to read topic _schemas yet.")
+
+// subjectsOf describes the subjects of a topic. registry is nil while the process starts.
+func subjectsOf(c *Call, registry *Registry, topic string) (adminapi.TopicSubjects, error) {
+	stored := c.Image.TopicByName(metadata.SchemasTopic)
+	if stored == nil && (registry == nil || registry.Private) {
+		return adminapi.TopicSubjects{Subjects: adminapi.NoSubjects}, nil
 	}
 	if registry == nil {
-		return adminapi.UnknownSubjects
+		return adminapi.TopicSubjects{}, errSchemasNotLoaded
 	}
 
 	ctx, cancel := context.WithTimeout(context.Background(), subjectsTimeout)
 	defer cancel()
-	switch has, err := registry.HasSubjects(ctx, topic); {
-	case err != nil:
-		return adminapi.UnknownSubjects
-	case has:
-		return adminapi.SomeSubjects
+	if stored != nil && stored.Partition(0).Leader == metadata.NoLeader {
+		cancel() // nothing can have changed, and topics without a schema must not wait
 	}
-	return adminapi.NoSubjects
+
+	found, err := registry.Subjects(ctx, topic)
+	if err != nil {
+		return found, errSchemasNotLoaded
+	}
+	return found, nil
 }

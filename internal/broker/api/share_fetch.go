@@ -49,6 +49,7 @@ func shareFetch(a *API, c *Call, body *wire.Reader, out *server.Response) error 
 	out.Owner = fetched // the server releases it when it has finished with the response
 	c.waited = fetched.Waited
 
+	resp.OffersPostponing = req.WantsPostponing
 	a.fillShareFetch(c, &resp, fetched)
 	a.countShareFetch(c, fetched)
 	if limited != nil {

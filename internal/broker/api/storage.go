@@ -108,6 +108,13 @@ func (a *API) replicaStatus(c *Call, _ struct{}) (status adminapi.ReplicaStatus,
 	return status, nil
 }
 
+func (a *API) diskFailure(_ *Call, failure adminapi.DiskFailure) (struct{}, error) {
+	if a.DiskFailed != nil {
+		a.DiskFailed(failure)
+	}
+	return struct{}{}, nil
+}
+
 func (a *API) storageStatus(c *Call, q adminapi.StorageStatusQuery) (adminapi.StorageStatus, error) {
 	q.Test = true // tests the store if it has not been used recently
 	if a.Tiering != nil {

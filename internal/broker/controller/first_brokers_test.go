@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -43,12 +44,15 @@ func TestFirstTopicWaitsForTheBrokers(t *testing.T) {
 				// The brokers send only one heartbeat.
 				f := newFixture(t, append([]string{"broker.session.timeout.ms=60000"}, test.controller...)...)
 				f.startSharing(11, test.firstBroker...)
-				go func() {
+				// The creation proceeds at the last registration, and that broker's heartbeat must not find the controller closed.
+				var others sync.WaitGroup
+				defer others.Wait()
+				others.Go(func() {
 					for id := 2; id <= test.brokers; id++ {
 						time.Sleep(gap)
 						f.startSharing(int32(10 + id))
 					}
-				}()
+				})
 
 				began := time.Now()
 				f.wantDefaultFactor("t", test.replicas)

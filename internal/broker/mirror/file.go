@@ -83,7 +83,7 @@ func (f Files) Load(name string) (*Source, error) {
 func (f Files) parse(name string, text []byte) (*Source, error) {
 	props, err := config.Parse(bytes.NewReader(text))
 	if err != nil {
-		return nil, errors.New("it is not a properties file")
+		return nil, err
 	}
 
 	if props, err = props.Resolve(f.System); err != nil {

@@ -129,6 +129,7 @@ func (b *brokerPart) close() {
 // connectAPI sets the options that only the requests on broker listeners need.
 func (b *brokerPart) connectAPI(opts *api.Options) {
 	opts.Replicas, opts.ReplicaStatus = b.replicas, b.replicaStatus
+	opts.DiskFailed = b.departures.recordFailure
 	opts.LogDirs, opts.MoveReplica = b.logDirs, b.moveReplica
 	opts.Groups, opts.GroupWaits, opts.LagExport = b.groups, b.groupWaits, b.lagExport
 	opts.Transactions, opts.Verifier, opts.ProducerIDs = b.transactions, b.verifier, b.producerIDs

@@ -30,9 +30,7 @@ const (
 // addFacts adds what only this broker has measured or experienced to its status.
 func (b *brokerPart) addFacts(status *adminapi.ReplicaStatus) {
 	self := b.cfg.NodeID()
-	add := func(name health.Name, broker int32, format string, args ...any) {
-		status.Facts = append(status.Facts, health.BrokerFact{Name: name, Broker: broker, Detail: fmt.Sprintf(format, args...)})
-	}
+	add := status.Facts.Add
 
 	if reason := b.api.OffsetsTopicRefusal(time.Now().UnixMilli()); reason != "" {
 		add(health.OffsetsTopicMissing, self, "Clients are waiting for the topic, and offsets.topic.replication.factor is %d. %s",
@@ -41,6 +39,9 @@ func (b *brokerPart) addFacts(status *adminapi.ReplicaStatus) {
 	if crashes := b.dirs.RecentCrashes(); crashes >= repeatedCrashes {
 		add(health.BrokerCrashing, self, "Broker %d has started %d times without a clean shutdown in the last %s.",
 			self, crashes, wording.FormatDuration(logdir.CrashWindow))
+		if !b.cfg.IsStandalone() {
+			add(health.BrokerFlapping, self, "Broker %d has crashed or been killed %d times recently.", self, crashes)
+		}
 	}
 	if hosts := b.unresolvable.Load(); hosts != nil && len(*hosts) > 0 {
 		add(health.AddressUnresolvable, self, "Broker %d advertises %s, which it cannot resolve.", self, strings.Join(*hosts, ", "))
@@ -51,12 +52,6 @@ func (b *brokerPart) addFacts(status *adminapi.ReplicaStatus) {
 	status.Facts = append(status.Facts, strayFacts(b.dirs.Strays(), self)...)
 	for _, key := range b.ignoredConfigs(image) {
 		add(health.IgnoredSetting, self, "Broker %d ignores the dynamic config %q.", self, key)
-	}
-
-	for broker := range image.Brokers() {
-		if broker.Fenced && broker.InControlledShutdown {
-			add(health.StoppedCleanly, broker.ID, "Broker %d was asked to shut down, as in a planned restart.", broker.ID)
-		}
 	}
 
 	followers := b.replicas.Followers()

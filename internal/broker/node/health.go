@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/metrics"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
 )
 
 // ObserveClientsWith sets the function that adds consumer groups and connectors to the observations
@@ -62,7 +63,7 @@ func (n *Node) Health() health.Report {
 	status := n.replicaStatus()
 	observed.Certificates = health.Current(status.Certificates, now)
 	observed.Replicas = health.Current(status.Problems, now)
-	observed.Facts = health.Current(status.Facts, now)
+	observed.Facts = health.Current[[]health.BrokerFact](status.Facts, now)
 	observed.Mirrors = health.Current(status.Mirrors, now)
 	observed.Memory = health.Current(status.Memory, now)
 	observed.Queues = health.Current(status.Queues, now)
@@ -118,17 +119,29 @@ func (n *Node) partitionHealth(image *metadata.Image) health.Partitions {
 	return all
 }
 
-// replicaStatus returns the problems that only this node knows about: those of its memory, its certificates and its broker.
+// replicaStatus returns the problems that only this node knows about: those of its memory, its certificates, its disks and its broker.
 func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
 	status.Memory = n.memory.check()
 	status.Certificates = n.security.Certificates()
-	if n.broker != nil {
+	status.FullDirs = slices.DeleteFunc(n.logDirHealth(), func(d health.LogDir) bool { return !d.Full })
+	if notifiers := n.notifiers.Load(); notifiers != nil {
+		status.Notifiers = (*notifiers)()
+	}
+	if facts := n.diskFacts.Load(); facts != nil {
+		status.Facts = slices.Clone(*facts)
+	}
+	n.departures.addFacts(&status.Facts, n.Image())
+
+	// Some of the broker's checks list directories, or need a lock that is held during a write.
+	if n.broker != nil && !status.Facts.Has(health.DiskUnresponsive) {
 		n.broker.addProblems(&status)
 	}
+
+	status.ClockMs = n.nowMs()
 	return status
 }
 
-// addProblems adds the problems of the broker's replicas, share groups, tables, mirrors and notifications to its status.
+// addProblems adds the problems of the broker's replicas, share groups, tables and mirrors to its status.
 func (b *brokerPart) addProblems(status *adminapi.ReplicaStatus) {
 	counts := map[health.Name]int{}
 	add := func(name health.Name, p *replica.Partition, detail string) {
@@ -169,10 +182,6 @@ func (b *brokerPart) addProblems(status *adminapi.ReplicaStatus) {
 		})
 	}
 
-	if notifiers := b.notifiers.Load(); notifiers != nil {
-		status.Notifiers = (*notifiers)()
-	}
-
 	b.addFacts(status)
 	status.Queues = b.queueProblems()
 	status.Tables = b.tableProblems()
@@ -189,7 +198,10 @@ func (n *Node) logDirHealth() []health.LogDir {
 		}
 	}
 	for _, d := range n.space.Spaces() {
-		all = append(all, health.LogDir{Broker: n.cfg.NodeID(), Path: d.Path, Total: d.Total, Usable: d.Usable, Reserve: d.Reserve, Full: d.Full})
+		all = append(all, health.LogDir{
+			Broker: n.cfg.NodeID(), Path: logdir.AbsolutePath(d.Path), Total: d.Total, Usable: d.Usable, Reserve: d.Reserve,
+			Full: d.Full, Shortage: d.Shortage,
+		})
 	}
 	return all
 }

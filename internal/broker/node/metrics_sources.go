@@ -26,6 +26,7 @@ func (n *Node) connectMetrics() {
 		return metrics.BrokerRunning
 	})
 	n.metrics.Server.Build.Set(func() metrics.Build { return metrics.Build(version.Current()) })
+	n.metrics.Server.ClockMs.Set(n.nowMs)
 	n.metrics.Health.Set(func() []metrics.Finding { return n.Health().Metrics() })
 	n.metrics.Memory.Set(n.memory.metrics)
 	n.metrics.Replica.Led.Set(n.ledPartitions)

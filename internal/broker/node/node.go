@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -36,6 +37,7 @@ import (
 	"github.com/brolga-io/brolga/internal/storage/logdir"
 	"github.com/brolga-io/brolga/internal/storage/logdir/assignment"
 	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
+	"github.com/brolga-io/brolga/internal/storage/logdir/diskspeed"
 )
 
 // Node is a running broker, controller or combined node. Its own fields are those that both roles use.
@@ -50,6 +52,7 @@ type Node struct {
 	runtime     *shard.Runtime
 	space       *diskspace.Guard
 	hanging     *assignment.HangingDisk // nil on a standalone or controller-only node
+	meters      []*diskspeed.Meter      // one for each data or metadata directory
 
 	// The steps of open set these fields, and release closes them.
 	security                       *security.Listeners
@@ -79,7 +82,7 @@ type Node struct {
 	api          *api.API
 
 	// run sets these fields.
-	tasks       sync.WaitGroup // logLeaderless and resolveAdvertised
+	tasks       sync.WaitGroup // logLeaderless, resolveAdvertised and watchHealth
 	stopTasks   context.CancelFunc
 	unsubscribe func()
 	metricsHTTP *web.Server // nil unless metrics.listener is open
@@ -88,8 +91,11 @@ type Node struct {
 	effective       atomic.Pointer[config.Effective]
 	brokerConfigs   atomic.Pointer[brokerConfigs] // the most recently resolved dynamic configs
 	durability      durability
-	heartbeatWanted chan struct{} // capacity 1; triggers an immediate heartbeat
-	storageLoggedNs atomic.Int64  // time of the last warning from logStorageRetry, in Unix nanoseconds
+	heartbeatWanted chan struct{}                // capacity 1; triggers an immediate heartbeat
+	storageLoggedNs atomic.Int64                 // time of the last warning from logStorageRetry, in Unix nanoseconds
+	diskFacts       atomic.Pointer[health.Facts] // set by watchHealth
+	diskFailure     atomic.Pointer[string]       // the first fatal error of a disk
+	departures      departures
 	// removed and joined are set when this controller has been removed from or added to the quorum. In both cases the
 	// node is about to restart.
 	removed, joined atomic.Bool
@@ -116,11 +122,20 @@ func Start(ctx context.Context, cfg *config.Static, opts Options) (*Node, error)
 		stored:          newStateBudget(cfg),
 	}
 
+	// The meters are nearest to the disk, so that they do not count the waits for space or for file descriptors.
+	dirs := append(slices.Clone(cfg.LogDirs()), cfg.MetadataLogDir())
+	for _, dir := range dirs {
+		if !slices.ContainsFunc(n.meters, func(m *diskspeed.Meter) bool { return m.Dir == filepath.Clean(dir) }) {
+			meter := diskspeed.New(n.opts.FS, filepath.Clean(dir))
+			n.meters, n.opts.FS = append(n.meters, meter), meter
+		}
+	}
+
 	// n.opts.FS is replaced with the file system of n.space, which therefore sees the writes to it that fail on a full disk.
 	n.space = diskspace.New(diskspace.Options{
 		FS:           &vfs.RetryFS{FS: n.opts.FS, Waiting: n.logStorageRetry},
 		Space:        n.opts.Space,
-		Dirs:         append(slices.Clone(cfg.LogDirs()), cfg.MetadataLogDir()),
+		Dirs:         dirs,
 		ReserveBytes: cfg.Long("log.dir.reserve.bytes"),
 		Optional:     commitlog.IsCompactionOutput,
 		Log:          n.logger(logging.Logs),
@@ -196,6 +211,7 @@ func (n *Node) run(ctx context.Context) error {
 		return err
 	}
 
+	n.tasks.Go(func() { n.watchHealth(running) })
 	if n.broker != nil {
 		n.broker.serve(running)
 	}
@@ -211,6 +227,9 @@ func (n *Node) Failed() <-chan error { return n.failed }
 // Image returns the metadata image that requests are served from.
 func (n *Node) Image() *metadata.Image { return n.publisher.Image() }
 
+// NextImage returns a channel that is closed after the next change of Image.
+func (n *Node) NextImage() <-chan struct{} { return n.publisher.NextChange() }
+
 // ClusterID returns the ID of the node's cluster.
 func (n *Node) ClusterID() string { return n.clusterID }
 
@@ -222,6 +241,10 @@ func (n *Node) ActiveController() int32 {
 
 // fail reports a fatal error. Only the first one is kept.
 func (n *Node) fail(err error) {
+	if isDiskError(err) {
+		n.diskFailure.CompareAndSwap(nil, new(err.Error()))
+	}
+
 	select {
 	case n.failed <- explainDiskError(err):
 	default:
@@ -282,7 +305,7 @@ func (n *Node) Metrics() *metrics.Registry { return n.metrics }
 // AuditLog returns the logger whose records become events in audit.log.file, or nil if there is none.
 func (n *Node) AuditLog() *slog.Logger { return n.audit.Logger() }
 
-// AdvertiseRegistry tells clients about the schema registry in this process. See api.Registry for the arguments.
-func (n *Node) AdvertiseRegistry(url string, hasSubjects func(ctx context.Context, topic string) (bool, error)) {
-	n.api.Registry.Store(&api.Registry{URL: url, HasSubjects: hasSubjects})
+// AdvertiseRegistry tells clients about the schema registry in this process.
+func (n *Node) AdvertiseRegistry(registry api.Registry) {
+	n.api.Registry.Store(&registry)
 }

@@ -58,6 +58,7 @@ func (b *brokerPart) queueProblems() []health.QueueProblem {
 	// One problem stands for all partitions of a topic, so that they do not crowd out those of other groups.
 	all = slices.CompactFunc(all, func(x, y health.QueueProblem) bool {
 		x.At, x.UntilMs, x.Others = y.At, y.UntilMs, y.Others
+		x.Failure = y.Failure
 		return x == y
 	})
 	return all[:min(len(all), adminapi.MaxReplicaProblems)]

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/base/vfs"
@@ -283,5 +285,44 @@ func TestStandaloneNodeRecoversQuietlyFromPowerFailures(t *testing.T) {
 		n.mustHaveNumbered(records)
 		n.mustBeQuiet()
 		n.stop()
+	}
+}
+
+func TestStartAfterAPowerFailureSyncsTwicePerPartition(t *testing.T) {
+	t.Parallel()
+	const partitions, sharedSyncs = 100, 50
+	ctx, files := limit(t), vfstest.NewMem()
+	n := mustStartDurable(t, files, firstBoot)
+	defer n.stop()
+	n.awaitJournal()
+	must(n.client().CreateTopic(ctx, partitions, 1, nil, "t"))(t)
+
+	producer := must(kgo.NewClient(kgo.SeedBrokers(n.address()), kgo.RecordPartitioner(kgo.ManualPartitioner())))(t)
+	defer producer.Close()
+	var records []*kgo.Record
+	for i := range int32(partitions) {
+		records = append(records, &kgo.Record{Topic: "t", Partition: i})
+	}
+	if err := producer.ProduceSync(ctx, records...).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+
+	var syncs atomic.Int64
+	n = mustStartDurable(t, vfstest.NewErrorFS(files.CrashClone(vfstest.CrashOptions{}), func(op vfstest.Op, _ string) error {
+		if op == vfstest.OpSync || op == vfstest.OpSyncDir {
+			syncs.Add(1)
+		}
+		return nil
+	}), secondBoot)
+	defer n.stop()
+	if got, want := syncs.Load(), int64(2*partitions+sharedSyncs); got > want {
+		t.Errorf("the start made %d syncs, want at most %d", got, want)
+	}
+
+	ends := must(n.client().ListEndOffsets(ctx, "t"))(t)
+	for i := range int32(partitions) {
+		if end, _ := ends.Lookup("t", i); end.Offset != 1 {
+			t.Errorf("partition %d ends at %+v, want 1", i, end)
+		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/broker/cluster/kafkaimport"
 	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 	"github.com/brolga-io/brolga/internal/storage/logdir"
@@ -113,11 +114,15 @@ func (n *Node) logConfig() *commitlog.Config {
 // explainDiskError adds advice to a failed file operation, unless it has that advice already. Other errors are returned unchanged.
 func explainDiskError(err error) error {
 	const advice = "Check the mount and the files' permissions, repair or replace the disk if it has failed, and restart the node"
-	isDiskError := errors.Is(err, commitlog.ErrStorage) || errors.Is(err, syscall.EIO)
-	if !isDiskError || strings.Contains(err.Error(), advice) {
+	if !isDiskError(err) || strings.Contains(err.Error(), advice) {
 		return err
 	}
 	return fmt.Errorf("%w. %s", err, advice)
+}
+
+// isDiskError reports whether err comes from a failed file operation.
+func isDiskError(err error) bool {
+	return errors.Is(err, commitlog.ErrStorage) || errors.Is(err, shard.ErrStorage) || errors.Is(err, syscall.EIO)
 }
 
 // directoryFailed is called when a data directory goes offline. The node stops if it was the only one or held the metadata log.

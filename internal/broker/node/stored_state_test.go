@@ -173,7 +173,8 @@ func TestProducersFillTheBudgetWithAWarning(t *testing.T) {
 	waittest.Until(t, "only the internal topics are counted", func() bool { return n.stored.Usage().Largest == "partitions" })
 }
 
-// TestEstimatesMatchTheHeap must not run in parallel with other tests.
+// TestEstimatesMatchTheHeap must not run in parallel with other tests. The node's buffers grow by up to half a megabyte meanwhile, so each
+// kind adds enough state for that not to matter.
 func TestEstimatesMatchTheHeap(t *testing.T) {
 	heap := func() int64 {
 		runtime.GC()
@@ -190,7 +191,7 @@ func TestEstimatesMatchTheHeap(t *testing.T) {
 	}{
 		{"transactional ID", 5000, 1, func(c stateClient, i int) wire.ErrorCode { return c.initProducer(name(i)) }},
 		{"offset", 400, 50, func(c stateClient, i int) wire.ErrorCode { return c.commit(name(i), 50) }},
-		{"offset of another topic", 200, 50, func(c stateClient, i int) wire.ErrorCode {
+		{"offset of another topic", 1500, 50, func(c stateClient, i int) wire.ErrorCode {
 			req, resp := new(wire.OffsetCommitRequest), new(wire.OffsetCommitResponse)
 			req.SetDefaults()
 			req.GroupId = name(i)
@@ -202,7 +203,7 @@ func TestEstimatesMatchTheHeap(t *testing.T) {
 			c.send(req, 7, resp)
 			return resp.Topics[49].Partitions[0].ErrorCode
 		}},
-		{"topic", 200, 1, func(c stateClient, i int) wire.ErrorCode {
+		{"topic", 400, 1, func(c stateClient, i int) wire.ErrorCode {
 			c.create(name(i), 1)
 			return c.produce(name(i), 1, 0).ErrorCode
 		}},
@@ -214,7 +215,7 @@ func TestEstimatesMatchTheHeap(t *testing.T) {
 		{"classic group", 1500, 1, func(c stateClient, i int) wire.ErrorCode { return c.joinClassic(name(i)) }},
 		{"consumer group", 1000, 1, func(c stateClient, i int) wire.ErrorCode { return c.joinConsumer(name(i), "m").ErrorCode }},
 		{"producer", 400, 50, func(c stateClient, i int) wire.ErrorCode { return c.produce("t", 50, i+1).ErrorCode }},
-		{"partition", 6, 50, func(c stateClient, i int) wire.ErrorCode {
+		{"partition", 12, 50, func(c stateClient, i int) wire.ErrorCode {
 			c.create(name(i), 50)
 			return c.produce(name(i), 50, 0).ErrorCode
 		}},

@@ -194,12 +194,17 @@ func (q *Quorum) replicaStatusLocked(member Member, match map[uint64]uint64) Rep
 
 	times := q.timesLocked(member.RaftID)
 	if !times.lastResponse.IsZero() {
-		status.LastFetchMs = times.lastResponse.UnixMilli()
+		status.LastFetchMs = q.wallMsAt(times.lastResponse)
 	}
 	if !times.lastCaughtUp.IsZero() {
-		status.LastCaughtUpMs = times.lastCaughtUp.UnixMilli()
+		status.LastCaughtUpMs = q.wallMsAt(times.lastCaughtUp)
 	}
 	return status
+}
+
+// wallMsAt returns a past time by the wall clock as it is set now, so that a step of that clock makes no follower look behind.
+func (q *Quorum) wallMsAt(at time.Time) int64 {
+	return sched.WallMs(q.opts.Clock) - q.opts.Clock.Now().Sub(at).Milliseconds()
 }
 
 // leaderLocked returns the raft ID of the leader, or 0 if there is none or this node has abandoned its leadership.

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
 )
 
 // expectCaughtUp checks that the leader reports all replicas as having been caught up within the last second.
@@ -28,6 +30,31 @@ func TestIdleFollowersWereCaughtUpUntilAnAppend(t *testing.T) {
 		}
 		synctest.Wait()
 		expectCaughtUp(t, leader.q.Status().Voters)
+	})
+}
+
+// aheadClock has a wall clock that was set forward by an hour.
+type aheadClock struct{ sched.SystemClock }
+
+func (aheadClock) WallMs() int64 { return time.Now().Add(time.Hour).UnixMilli() }
+
+func TestAStepOfTheLeadersClockMakesNoFollowerLookBehind(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3, 7)
+		c.tune = func(o *Options) { o.Clock = aheadClock{} }
+		for _, id := range c.ids {
+			c.start(id)
+		}
+		leader, epoch := c.leader()
+		leader.write(epoch, "a")
+		time.Sleep(time.Second)
+		synctest.Wait()
+
+		for _, voter := range leader.q.Status().Voters {
+			if age := (aheadClock{}).WallMs() - voter.LastCaughtUpMs; age > 1000 {
+				t.Errorf("node %d was last caught up %d ms ago", voter.NodeID, age)
+			}
+		}
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
@@ -248,6 +249,12 @@ func (p *Partition) Commit() error {
 // CommitAll is like Commit for each partition, and passes written its index and result. It writes them all before it requests a sync,
 // because the first request starts a round, which would miss the partitions that are written after it.
 func CommitAll(partitions []*Partition, written func(i int, err error)) {
+	// Other connections that are ready stage their batches first, so that one write per partition serves them all. For a single
+	// partition, yielding would cost about as much as it saves.
+	if len(partitions) > 1 {
+		sched.Yield()
+	}
+
 	for i, p := range partitions {
 		written(i, p.write())
 	}

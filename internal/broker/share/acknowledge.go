@@ -53,12 +53,16 @@ func (r *records) acknowledge(owner *member, acks []ackRange, nowMs, renewedMs i
 			switch ack.kind {
 			case accept:
 				s.state, s.deadlineMs, s.unwritten = acknowledged, 0, true
+				s.ending = unknownEnding
+				r.accepted, r.failures = r.accepted+1, 0
 				if r.keys != nil {
 					r.keys.noteSuccess(s)
 				}
 			case release:
-				r.retry(s, nowMs, rules, released)
+				r.failures++
+				r.putBack(s, nowMs, rules)
 			case reject:
+				s.remember(rules.verdict, nowMs)
 				rules.reject(s)
 				s.ending = rejected
 				r.countIfDropped(s)

@@ -60,6 +60,7 @@ type acquirer struct {
 	acquired []Acquired
 	// full is set once the member can acquire no more records.
 	full bool
+	from int64 // without key order, earlier records do not have their turn
 	seen int64 // offsets below this have been processed
 
 	// copies has the entries of the acquired records, or is nil if they must be sent from the log. copiedBytes is their size.
@@ -74,7 +75,7 @@ func (a *acquirer) addCopy(e keyEntry) {
 
 // acquire returns an acquirer for a member that starts at offset from.
 func (r *records) acquire(m *member, from int64, limits acquireLimits, p policy) acquirer {
-	return acquirer{records: r, owner: m, policy: p, limits: limits, seen: from}
+	return acquirer{records: r, owner: m, policy: p, limits: limits, from: from, seen: from}
 }
 
 // batch acquires the available records of a batch and reports whether there were any.
@@ -101,7 +102,8 @@ func (a *acquirer) batch(span batchSpan) bool {
 
 	// Offsets beyond the in-flight window get no range, so the loop cannot acquire them.
 	r.extend(min(span.last+1, r.start+a.limits.locks))
-	for i := r.find(span.first); i < len(r.ranges) && r.ranges[i].first <= span.last && !a.full; i++ {
+	r.holdSelected(span.first, span.last)
+	for i := r.find(max(span.first, a.from)); i < len(r.ranges) && r.ranges[i].first <= span.last && !a.full; i++ {
 		s := &r.ranges[i]
 		if s.state != available {
 			continue
@@ -109,7 +111,7 @@ func (a *acquirer) batch(span batchSpan) bool {
 
 		allowed, reduced := a.allowance(s)
 		first := max(s.first, span.first)
-		last := min(s.last, span.last, first+allowed-1)
+		last := min(r.lastInWindow(s, a.limits.locks), span.last, first+allowed-1)
 		if last < first {
 			a.full = true
 			break
@@ -182,6 +184,7 @@ func (a *acquirer) take(first, last int64, beginsBatch bool) int {
 	taken := &a.records.ranges[i]
 	taken.state, taken.owner, taken.deadlineMs = acquired, a.owner, a.limits.deadlineMs
 	taken.count++
+	a.records.postponedLast = taken.isPostponed()
 	a.records.deadlineMs = min(a.records.deadlineMs, taken.deadlineMs)
 	a.taken += last - first + 1
 

@@ -37,7 +37,7 @@ type backlog struct {
 // blockedTotals describes all backlogs of an index.
 type blockedTotals struct {
 	records int
-	// shown has the blocked offsets that are not hidden, because they were delivered before the group had an order.
+	// shown has the blocked offsets that are not hidden, because they were delivered before the group had an order, or are being skipped.
 	shown map[int64]bool
 	// charged is what each account pays for the offsets.
 	charged map[*memory.Account]int64

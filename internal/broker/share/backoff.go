@@ -22,9 +22,9 @@ func jitter(waitMs, seed int64) int64 {
 
 // retry handles records that were released. They wait for the backoff, unless this was their last delivery or their member has left.
 func (r *records) retry(s *offsetRange, nowMs int64, p policy, how ending) {
+	s.ending = how
 	if r.keys != nil && p.retryMs > 0 {
 		if endMs, retried := r.keys.noteFailure(s, nowMs, p); retried {
-			s.ending = how // for rescueOverdue
 			r.retryOverdue(s, nowMs, endMs, p)
 			return
 		}
@@ -33,7 +33,6 @@ func (r *records) retry(s *offsetRange, nowMs int64, p policy, how ending) {
 	p.release(s)
 	switch {
 	case s.state != available:
-		s.ending = how
 		r.countIfDropped(s)
 	case p.backoffMs > 0 && how != disconnected:
 		s.state = waiting
@@ -47,8 +46,10 @@ func (r *records) retry(s *offsetRange, nowMs int64, p policy, how ending) {
 func (r *records) endWaits(nowMs int64) (ended bool) {
 	for i := range r.ranges {
 		if s := &r.ranges[i]; s.state == waiting && s.deadlineMs <= nowMs {
-			s.state, s.deadlineMs = available, 0
-			ended = true
+			s.state, ended = available, true
+			if !s.isPostponed() {
+				s.deadlineMs = 0
+			}
 		}
 	}
 	if ended {
@@ -57,10 +58,10 @@ func (r *records) endWaits(nowMs int64) (ended bool) {
 	return ended
 }
 
-// shortenWaits limits the remaining waits to the backoff of a new policy.
+// shortenWaits limits the remaining waits to the backoff of a new policy. That of a postponed record is not the group's.
 func (r *records) shortenWaits(nowMs int64, p policy) {
 	for i := range r.ranges {
-		if s := &r.ranges[i]; s.state == waiting {
+		if s := &r.ranges[i]; s.state == waiting && !s.isPostponed() {
 			waitMs := p.backoff(s.count)
 			if s.count >= p.deliveries {
 				waitMs = max(min(waitMs, p.retryMs), minOverdueWaitMs)
@@ -76,13 +77,13 @@ const maxFinished = 1 << 30
 
 // window returns the number of offsets from the start offset on that may be delivered.
 //
-// In Kafka, completed records count until the start offset passes them. With a backoff they do not, because a single waiting record would
-// otherwise stop a busy partition. With key order, keyIndex.window is the limit instead.
+// In Kafka, completed records count until the start offset passes them. With a backoff or postponements they do not, because a single
+// waiting record would otherwise stop a busy partition. With key order, keyIndex.window is the limit instead.
 func (r *records) window(c *GroupConfig) int64 {
 	switch {
 	case r.keys != nil:
 		return maxFinished
-	case c.BackoffMs == 0:
+	case c.BackoffMs == 0 && !r.postpones:
 		return c.Locks
 	}
 	return c.Locks + min(r.completed(), maxFinished)

@@ -3,7 +3,6 @@ package share
 import (
 	"errors"
 	"io"
-	"math"
 
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -22,6 +21,7 @@ type claim struct {
 	aborted   []commitlog.AbortedTxn // overlapping the records; nil unless the group is read_committed
 	from      int64                  // offset of the first available record
 	end       int64                  // end of the readable offsets
+	inTurn    bool                   // records before from may be available too
 
 	// These are set only in an ordered group: heads for a delivery, and keys for reading keys.
 	heads headPlan
@@ -83,10 +83,11 @@ func (p *partition) claimFrom(lowest int64, fetch *fetchState, maxBytes int, why
 		p.reconfigureLocked()
 	}
 	p.passDeletedLocked(start)
+	p.endExpiredSkipLocked()
 	p.noticeLocked()
 
 	// An ordered group can be below the log's start while a member holds a deleted record.
-	claimed, ok := p.planLocked(fetch, why, lowest)
+	claimed, ok := p.planLocked(fetch, why, offsetSpan{lowest, end})
 	from := claimed.from
 	if from >= p.cache.next { // none of its records is available
 		p.cache.reset()
@@ -139,25 +140,26 @@ func (p *partition) claimFrom(lowest int64, fetch *fetchState, maxBytes int, why
 	return claimed, true, nil
 }
 
-// planLocked returns a claim without its records. ok is false if there is nothing to read for that purpose.
-func (p *partition) planLocked(fetch *fetchState, why purpose, lowest int64) (planned claim, ok bool) {
+// planLocked returns a claim within span, without its records. ok is false if there is nothing to read for that purpose.
+func (p *partition) planLocked(fetch *fetchState, why purpose, span offsetSpan) (planned claim, ok bool) {
+	// A record that is not due must not keep its turn from the earlier ones.
+	if b := p.delay.blocker; b != nil && p.remainingLocked(b) > 0 {
+		span.end = b.first
+	}
+
 	r, c := p.records, fetch.config
 	if r.keys == nil {
-		planned.from, ok = r.next(r.window(c))
+		planned.from, ok = r.nextInTurn(r.window(c), span.end)
+		planned.inTurn = r.postpones && r.count(available) > 0
 		return planned, ok && why == forDelivery
 	}
 
 	r.updateKeys()
 	if why == forKeys {
-		planned.keys, planned.from = r.keys.planRead(fetch, lowest)
+		planned.keys, planned.from = r.keys.planRead(fetch, span.from)
 		return planned, planned.keys != nil && planned.from-r.start < maxFinished
 	}
 
-	// A head that is not due must not keep its turn from the earlier ones.
-	span := offsetSpan{lowest, math.MaxInt64}
-	if b := p.delay.blocker; b != nil && p.remainingLocked(b) > 0 {
-		span.end = b.first
-	}
 	planned.heads = r.keys.planDelivery(c.Locks, span, fetch.records, p.sessions)
 	planned.from = planned.heads.first
 	return planned, planned.heads.share > 0
@@ -313,7 +315,7 @@ func (f *fetchState) take(claimed *claim) bool {
 	neverBegan := acquisition.records == nil
 	moreInClaim := stoppedEarly || acquisition.full || neverBegan
 	moreInLog := claimed.records.NextOffset < claimed.end
-	p.unclaim(&f.waiter, !ordered && (moreInClaim || moreInLog))
+	p.unclaim(&f.waiter, !ordered && (moreInClaim || moreInLog || claimed.inTurn))
 	if ordered {
 		p.wakeAfter(nil) // heads may remain, or have been freed by archiving, and this fetch need not be among the waiting ones
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// Headers of dead-letter records. Kafka has all but the last.
+// Headers of dead-letter records. Kafka has all but the last two.
 const (
 	headerTopic         = "__dlq.errors.topic"
 	headerPartition     = "__dlq.errors.partition"
@@ -19,12 +19,14 @@ const (
 	headerDeliveryCount = "__dlq.errors.delivery.count"
 	headerMessage       = "__dlq.errors.message"
 	headerLastAttempt   = "__dlq.errors.last.attempt"
+	headerLastFailure   = "__dlq.errors.last.failure"
 )
 
-// Values of headerMessage, as in Kafka.
+// Values of headerMessage. Kafka has the first two.
 const (
-	byMember = "Offset rejected by client."
-	byLimit  = "Offset delivery count exceeded the threshold."
+	byMember   = "Offset rejected by client."
+	byLimit    = "Offset delivery count exceeded the threshold."
+	byOperator = "Offset skipped by an operator."
 )
 
 // lastAttempts has the values of headerLastAttempt.
@@ -184,14 +186,20 @@ func (b *letterBatch) identifyBefore(offset int64) {
 // of original.
 func (b *letterBatch) add(original batch.Record, size int) {
 	key, topic := b.partition.key, b.partition.source.Topic()
+	failed := &b.pending[b.builder.Count()]
 	size += letterOverhead + len(key.group) + len(topic)
+	if failed.history != nil {
+		size += len(headerLastFailure) + len(failed.history.reason)
+	}
 	if b.builder.Count() > 0 && b.builder.Size()+size > min(maxDeadLetterBytes, b.topic.MaxBytes) {
 		b.full = true
 		return
 	}
 
-	failed, reason := &b.pending[b.builder.Count()], byMember
-	if failed.exhausted(b.deliveries) {
+	reason := byMember
+	if failed.wasSkipped() {
+		reason = byOperator
+	} else if failed.exhausted(b.deliveries) {
 		reason = byLimit
 	}
 	headers := append(slices.Clip(original.Headers),
@@ -203,6 +211,9 @@ func (b *letterBatch) add(original batch.Record, size int) {
 		batch.RecordHeader{Key: headerMessage, Value: []byte(reason)})
 	if how, known := lastAttempts[failed.ending]; known {
 		headers = append(headers, batch.RecordHeader{Key: headerLastAttempt, Value: []byte(how)})
+	}
+	if failed.history != nil && failed.history.reason != "" {
+		headers = append(headers, batch.RecordHeader{Key: headerLastFailure, Value: []byte(failed.history.reason)})
 	}
 
 	b.builder.Append(b.timestamp, original.Key, original.Value, headers...)

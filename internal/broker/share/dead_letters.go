@@ -140,7 +140,7 @@ func (p *partition) attemptDeadLettersLocked() error {
 		return nil
 	case err == nil:
 		p.completeDeadLettersLocked(pending, true)
-	case refused && topic.Drop:
+	case refused && topic.Drop && !slices.ContainsFunc(pending, func(s offsetRange) bool { return s.wasSkipped() }):
 		p.leader.opts.Metrics.DroppedDeadLetters.Inc()
 		p.leader.opts.Log.Error("Failed to write records to the share group's dead-letter topic; dropping them", "group", p.key.group,
 			"topic", p.source.Topic(), "partition", p.key.number, "firstOffset", pending[0].first, "records", len(pending),
@@ -195,9 +195,12 @@ func (p *partition) completeDeadLettersLocked(handled []offsetRange, written boo
 			p.leader.opts.Metrics.DeadLetters.Inc()
 			counts.deadLettered++
 			if s.exhausted(deliveries) {
-				counts.exhaustedTo = p.letters.topic
+				counts.exhaustedTo, counts.exhaustedBy = p.letters.topic, s.lastFailure()
 			}
 		})
+	}
+	if n := len(handled); n > 0 {
+		p.records.unblockComplete(offsetSpan{handled[0].first, handled[n-1].last + 1})
 	}
 	p.records.compact()
 	p.changedLocked()
@@ -215,7 +218,12 @@ func (s *offsetRange) exhausted(deliveries int16) bool {
 	if s.ending == unknownEnding {
 		return s.count >= deliveries
 	}
-	return s.ending != rejected
+	return s.ending != rejected && s.ending != skipped
+}
+
+// wasSkipped reports whether an operator has dead-lettered the records. A new leader can tell only if they were never delivered.
+func (s *offsetRange) wasSkipped() bool {
+	return s.ending == skipped || (s.ending == unknownEnding && s.count == 0)
 }
 
 func (r *records) hasDeadLetters() bool {
@@ -229,7 +237,7 @@ func (r *records) nextDeadLetters() (pending []offsetRange) {
 			continue
 		}
 		for offset := s.first; offset <= s.last && len(pending) < maxDeadLetterRecords; offset++ {
-			pending = append(pending, offsetRange{first: offset, last: offset, count: s.count, ending: s.ending})
+			pending = append(pending, offsetRange{first: offset, last: offset, count: s.count, ending: s.ending, history: s.history})
 		}
 	}
 	return pending

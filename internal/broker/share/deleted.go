@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/model/health"
-	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // passDeletedLocked moves the group to the start of the log, and counts the incomplete offsets before it as dropped. The state must be
@@ -34,12 +33,8 @@ const overtakenWait = 100 * time.Millisecond
 // openOvertaken briefly opens a share partition without members if its stored start offset is below the log's, so that it counts the
 // deleted records.
 func (l *Leader) openOvertaken(key partitionKey, logStart int64) {
-	// A client's word is not enough, because opening a partition without a start offset would choose one.
-	resp := l.opts.States.ReadSummary(summaryRequest(key.group, []item{{topic: key.topic, partition: key.number}}))
-	for _, found := range summarizedItems(resp) {
-		if found.code != wire.None || found.start == noOffset || found.start >= logStart {
-			return
-		}
+	if start, err := l.storedStart(key); err != nil || start >= logStart { // a client's word is not enough
+		return
 	}
 
 	l.Resume(Unfinished{key.group, key.topic, key.number})

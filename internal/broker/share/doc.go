@@ -25,10 +25,13 @@
 //	                  writer.go        the response is sent once the coordinator has stored them
 //	lock timeout      partition.go     the record becomes available again
 //	release           backoff.go       the record waits for the group's retry backoff, if any
+//	                  postpone.go      or for as long as its member asks, without using an attempt
 //	                  overdue.go       with key order, a record is retried beyond its attempts
 //	reject or limit   dead_letters.go  the record is complete once its letter (dead_letter_batch.go) is stored
 //	retention         deleted.go       incomplete records that are no longer in the log count as dropped
 //	no member         resume.go        the coordinator reminds a new leader of the letters that are left
+//	operator          list_jobs.go     a visit (visit.go) lists the incomplete records
+//	                  change_jobs.go   or ends their waits, or dead-letters them
 //	restore, mirror   progress.go      the copy of a partition gets its completed ranges
 //
 // # Invariants
@@ -40,7 +43,7 @@
 //   - An offset is skipped only if it was accepted or archived, or has no deliverable record. A record is never
 //     redelivered after its acceptance was confirmed to the member.
 //   - With key order, a record is delivered only once all earlier records with its key are stored as complete.
-//   - No write covers a blocked record that is incomplete, and the start offset never passes one.
+//   - Only a skip writes a blocked record that is incomplete, and the start offset never passes one.
 //   - Waits are never persisted. A partition without sessions stays open while it would otherwise forget one.
 //   - A new session never continues the state of a deleted group, and the leader discards that state within a minute (verify.go).
 //   - There is no polling: any event that makes records available wakes the first waiting fetch.

@@ -75,7 +75,7 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 			p := &t.Partitions[j]
 			if len(p.AcknowledgementBatches) > 0 {
 				acks := acksOf(p.AcknowledgementBatches, req.IsRenewAck)
-				results = append(results, l.acknowledge(sess, t.TopicId, p.PartitionIndex, acks, mayRead))
+				results = append(results, l.acknowledge(sess, t.TopicId, p.PartitionIndex, acks, verdictOf(req), mayRead))
 			}
 			if req.ShareSessionEpoch != finalEpoch && sess.add(t.TopicId, p.PartitionIndex) {
 				out.part(t.TopicId, p.PartitionIndex) // a newly added partition appears in the response even without records
@@ -141,6 +141,8 @@ func checkFetch(req *wire.ShareFetchRequest) error {
 	case req.IsRenewAck && (req.MaxBytes != 0 || req.MinBytes != 0 || req.MaxRecords != 0 || req.MaxWaitMs != 0):
 		return wire.InvalidRequest // a renewal must not fetch records (KIP-1222)
 	case req.ShareAcquireMode < 0 || req.ShareAcquireMode > recordLimit:
+		return wire.InvalidRequest
+	case req.Postponement < 0 || wire.Postponement(req.Postponement) > wire.ReleasedIsolated || req.RetryAfterMs < 0:
 		return wire.InvalidRequest
 	case req.ShareSessionEpoch == firstEpoch && hasAcks:
 		return wire.InvalidRequest // a new session has nothing to acknowledge

@@ -146,6 +146,7 @@ type consumer struct {
 	wait      time.Duration
 	// noBytes sets MaxBytes to 0.
 	noBytes bool
+	verdict verdict // is sent with each fetch
 
 	mu   sync.Mutex
 	gone func() // called when the connection closes
@@ -232,6 +233,8 @@ func (c *consumer) fetch(results ...ackRange) (*Fetch, error) {
 	req := &wire.ShareFetchRequest{GroupId: &group, MemberId: &c.id, ShareSessionEpoch: c.epoch,
 		MaxWaitMs: int32(c.wait.Milliseconds()), MinBytes: 1,
 		MaxBytes: 1 << 20, MaxRecords: c.max, BatchSize: cmp.Or(c.batchSize, c.max), ShareAcquireMode: c.mode}
+	req.Postponement, req.RetryAfterMs, req.FailureReason = int8(c.verdict.postponement), int32(c.verdict.waitMs), c.verdict.reason
+	req.SinceSuccessMs = int32(c.verdict.sinceSuccessMs)
 	if c.noBytes {
 		req.MaxBytes = 0
 	}

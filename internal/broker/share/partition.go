@@ -37,6 +37,8 @@ type partition struct {
 
 	timer   sched.Timer // fires when the earliest lock expires or wait ends
 	alarmMs int64       // when the timer fires, or noDeadline if it is not set
+	// keptUntilMs is when the partition may close after the latest visit, or 0 once that time has passed.
+	keptUntilMs int64
 
 	delay delay
 	cache recordCache
@@ -102,13 +104,17 @@ func (p *partition) closeIfIdleLocked() {
 	}
 }
 
-// tracksWaitsLocked reports whether closing the partition would shorten a backoff, restart a delay or forget since when a key has been
-// failing. None of these is persisted.
+// tracksWaitsLocked reports whether closing the partition would shorten a backoff, restart a delay, or forget why a record or since
+// when a key has been failing. None of these is persisted.
 func (p *partition) tracksWaitsLocked() bool {
 	if p.records == nil || !p.leadsLocked() {
 		return false
 	}
-	if p.delay.ms > 0 || p.records.count(waiting) > 0 {
+	if p.keptUntilMs > 0 {
+		return true
+	}
+	hasHistory := func(s offsetRange) bool { return s.state == available && s.history != nil }
+	if p.delay.ms > 0 || p.records.count(waiting) > 0 || slices.ContainsFunc(p.records.ranges, hasHistory) {
 		return true
 	}
 	if p.records.keys == nil {
@@ -166,6 +172,7 @@ func (p *partition) closeLocked(reason error) {
 		p.records.keys.forgetAll()
 	}
 	p.cache.reset()
+	p.endSkipLocked()
 	p.closed, p.records = reason, nil
 	close(p.ended)
 	if p.timer != nil {
@@ -250,6 +257,9 @@ func (p *partition) setAlarmLocked() {
 	if index := p.records.keys; index != nil && index.overdue > 0 {
 		deadlineMs = min(deadlineMs, p.leader.nowMs()+overdueCheckMs)
 	}
+	if p.keptUntilMs > 0 {
+		deadlineMs = min(deadlineMs, p.keptUntilMs)
+	}
 	if deadlineMs >= p.alarmMs {
 		return
 	}
@@ -274,6 +284,10 @@ func (p *partition) expire() {
 
 	p.alarmMs = noDeadline
 	now := p.leader.nowMs()
+	p.endExpiredSkipLocked()
+	if now >= p.keptUntilMs {
+		p.keptUntilMs = 0
+	}
 	if p.records.endWaits(now) {
 		p.wakeLocked(nil)
 	}

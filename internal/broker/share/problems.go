@@ -65,7 +65,7 @@ func (p *partition) noteFailuresLocked() {
 		total.reason, total.reasonMs = added.reason, l.nowMs()
 	}
 	if added.exhaustedTo.Name != "" {
-		total.exhaustedTo, total.exhaustedMs = added.exhaustedTo, l.nowMs()
+		total.exhaustedTo, total.exhaustedBy, total.exhaustedMs = added.exhaustedTo, added.exhaustedBy, l.nowMs()
 	}
 	if added.uncopied.topic != "" {
 		total.uncopied, total.uncopiedMs = added.uncopied, l.nowMs()
@@ -98,7 +98,9 @@ func (l *Leader) Problems(retentionMs func(topic string) int64) (all []health.Qu
 			all = append(all, health.QueueProblem{Name: health.QueueRecordsDropped, Group: key.group, Topic: f.topic, Reason: reason})
 		}
 		if to := f.exhaustedTo; to.Name != "" && l.nowMs()-f.exhaustedMs < dropReportTime.Milliseconds() {
-			problem := health.QueueProblem{Name: health.QueueDeadLetters, Group: key.group, Topic: f.topic, DeadLetterTopic: to.Name}
+			problem := health.QueueProblem{
+				Name: health.QueueDeadLetters, Group: key.group, Topic: f.topic, DeadLetterTopic: to.Name, Failure: f.exhaustedBy,
+			}
 			if !to.Copy {
 				problem.Detail = originalsExpire(retentionMs(f.topic))
 			}
@@ -159,6 +161,7 @@ func (p *partition) problems(retentionMs func(topic string) int64) (all []health
 		problem := health.QueueProblem{Name: name, Group: p.key.group, Topic: topic}
 		if offset != nil {
 			problem.At = health.Record{Topic: topic, Partition: p.key.number, Offset: *offset}
+			problem.Failure = p.records.jobAt(*offset).Failure
 		}
 		all = append(all, problem)
 	}

@@ -28,10 +28,12 @@ func (s state) terminal() bool { return s == acknowledged || s == archived }
 // memory use grows with the number of acquisitions rather than records.
 type offsetRange struct {
 	first, last int64
-	// deadlineMs is when the acquisition lock expires or the retry backoff ends.
+	// deadlineMs is when the acquisition lock expires or the wait ends. A postponed record keeps it while it is available.
 	deadlineMs int64
 	// owner is the member that has acquired the records.
-	owner             *member
+	owner *member
+	// history is nil unless a member has postponed the incomplete records, or given a reason for their failure.
+	history           *history
 	firstDeliverySize int32 // number of records in the first delivery
 	count             int16 // delivery count
 	state             state
@@ -39,7 +41,7 @@ type offsetRange struct {
 	unwritten bool
 	// writing is set while the archiving state is being persisted. The records must not be dead-lettered until then.
 	writing bool
-	// ending is set once the records are rejected or out of attempts.
+	// ending is that of the latest failed delivery.
 	ending ending
 	// oversized is set while the dead letter of an archiving record exceeds the size limit of its topic.
 	oversized bool
@@ -56,6 +58,7 @@ const (
 	released
 	expired
 	disconnected // the member's session ended
+	skipped      // by an operator, without a delivery
 )
 
 // member identifies a group member for the lifetime of its session.
@@ -67,7 +70,8 @@ func (s *offsetRange) sameState(t *offsetRange) bool {
 		return false
 	}
 	return s.state == t.state && s.count == t.count && s.owner == t.owner && s.deadlineMs == t.deadlineMs &&
-		s.unwritten == t.unwritten && s.writing == t.writing && s.ending == t.ending && s.oversized == t.oversized
+		s.unwritten == t.unwritten && s.writing == t.writing && s.ending == t.ending && s.oversized == t.oversized &&
+		(s.history == t.history || s.state.terminal())
 }
 
 // records holds the in-flight state of a share partition. It is a pure state machine: the time is passed in, and it
@@ -88,6 +92,11 @@ type records struct {
 	outcomes outcomes
 	// keys is nil unless the group keeps each key in order.
 	keys *keyIndex
+	// postpones is set once a record has been postponed, and postponedLast if the last one to be acquired was such a record.
+	postpones, postponedLast bool
+	skipping                 *skip // nil unless an operator is skipping jobs
+	accepted                 int64 // the number of acceptances since the state was loaded
+	failures                 int64 // the number of releases and lost locks since the latest acceptance
 }
 
 // noDeadline is later than any deadline.
@@ -221,14 +230,22 @@ func (r *records) startAt(offset int64) (passed int64) {
 	return r.start + r.completed() - finished
 }
 
-// next returns the first deliverable offset. ok is false if the in-flight window is full.
+// next returns the first deliverable offset that is not postponed. ok is false if the in-flight window is full.
 func (r *records) next(maxLocks int64) (offset int64, ok bool) {
 	for i := range r.ranges {
-		if r.ranges[i].state == available {
-			return r.ranges[i].first, true
+		if s := &r.ranges[i]; s.state == available && !s.isPostponed() && s.first <= r.lastInWindow(s, maxLocks) {
+			return s.first, true
 		}
 	}
 	return r.end, r.end-r.start < maxLocks
+}
+
+// lastInWindow returns the last offset of a range that may be delivered. A skip or a restore can leave untried ranges beyond the window.
+func (r *records) lastInWindow(s *offsetRange, maxLocks int64) int64 {
+	if s.count > 0 || s.history != nil {
+		return s.last
+	}
+	return min(s.last, r.start+maxLocks-1)
 }
 
 // release releases all records that the member has acquired, because its session has ended.
@@ -259,6 +276,8 @@ func (r *records) expire(nowMs int64, p policy) (changed bool) {
 func (r *records) releaseIf(nowMs int64, p policy, how ending, matches func(*offsetRange) bool) (changed bool) {
 	for i := range r.ranges {
 		if s := &r.ranges[i]; s.state == acquired && matches(s) {
+			r.failures++
+			s.remember(verdict{}, nowMs)
 			r.retry(s, nowMs, p, how)
 			s.owner = nil
 			changed = true
@@ -280,6 +299,8 @@ type policy struct {
 	backoffMs, maxBackoffMs int64
 	// retryMs is how long a failing key's records are retried beyond their attempts.
 	retryMs int64
+	// verdict is that of the member whose acknowledgements are being applied.
+	verdict verdict
 }
 
 // release makes the records available again, or rejects them if they have reached the delivery limit.
@@ -383,6 +404,7 @@ type outcomes struct {
 	reason health.DropReason
 	// exhaustedTo is where the letters of records that ran out of attempts were last written, or the zero value.
 	exhaustedTo DeadLetterTopic
+	exhaustedBy string // the last failure of the latest such record
 	// uncopied describes the last letters that the ACLs have left without copies, or is the zero value.
 	uncopied uncopiedLetters
 }

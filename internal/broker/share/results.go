@@ -39,7 +39,7 @@ func (l *Leader) Acknowledge(
 		for j := range t.Partitions {
 			if p := &t.Partitions[j]; len(p.AcknowledgementBatches) > 0 {
 				acks := acksOf(p.AcknowledgementBatches, req.IsRenewAck)
-				results = append(results, l.acknowledge(sess, t.TopicId, p.PartitionIndex, acks, mayRead))
+				results = append(results, l.acknowledge(sess, t.TopicId, p.PartitionIndex, acks, verdict{}, mayRead))
 			}
 		}
 	}
@@ -101,7 +101,9 @@ func acksOf[B ackBatch](batches []B, renews bool) []ackRange {
 }
 
 // acknowledge applies a member's acknowledgements to a partition. acks is nil if they were invalid.
-func (l *Leader) acknowledge(sess *session, topic wire.UUID, number int32, acks []ackRange, mayRead func(string) bool) AckResult {
+func (l *Leader) acknowledge(
+	sess *session, topic wire.UUID, number int32, acks []ackRange, v verdict, mayRead func(string) bool,
+) AckResult {
 	out := AckResult{Topic: topic, Number: number}
 	source, err := l.opts.Find(topic, number)
 	if err == nil {
@@ -119,14 +121,14 @@ func (l *Leader) acknowledge(sess *session, topic wire.UUID, number int32, acks 
 	case p == nil:
 		out.Err = errNoSharePartition
 	default:
-		out.outcome, out.Err = p.acknowledge(sess, acks)
+		out.outcome, out.Err = p.acknowledge(sess, acks, v)
 	}
 	return out
 }
 
 // acknowledge applies the acknowledgements of a session. outcome receives the result of persisting them, and is nil if no write is
 // pending.
-func (p *partition) acknowledge(sess *session, acks []ackRange) (outcome chan error, err error) {
+func (p *partition) acknowledge(sess *session, acks []ackRange, v verdict) (outcome chan error, err error) {
 	c := p.config()
 	if sess.closing {
 		c.BackoffMs = 0 // clients release the records that they have not processed when they close
@@ -149,8 +151,9 @@ func (p *partition) acknowledge(sess *session, acks []ackRange) (outcome chan er
 		return nil, errNoRenewal
 	}
 
-	now := p.leader.nowMs()
-	if err := p.records.acknowledge(sess.member, acks, now, now+c.LockMs, c.policy()); err != nil {
+	now, rules := p.leader.nowMs(), c.policy()
+	rules.verdict = v
+	if err := p.records.acknowledge(sess.member, acks, now, now+c.LockMs, rules); err != nil {
 		return nil, err
 	}
 

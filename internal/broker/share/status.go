@@ -5,8 +5,12 @@ import (
 	"sort"
 
 	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
+
+// failureStreak is the number of failures in a row that is unlikely to be chance.
+const failureStreak = 10
 
 // Status returns the status of a share partition that this broker leads. An estimate reads a logarithmic number of batch headers.
 // It also makes the group pass any deleted records, which nothing else does while no member fetches.
@@ -37,6 +41,12 @@ func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueS
 		status.Ready = min(status.Ready, *queue.Lag)
 	}
 
+	// Without the state, only the first job of an ordered group is known to be free.
+	status.Workload = &health.Workload{Startable: config.Locks}
+	if config.Ordered {
+		status.Workload.Startable = 1
+	}
+
 	due := delay{ms: config.DelayMs}
 	blocked := false // a fetch has found a batch at next that is not due
 	if p := l.existing(key); p != nil && p.epoch == epoch {
@@ -52,6 +62,8 @@ func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueS
 			from := max(r.start, logStart)
 			r.describe(status, &config, from, end)
 			p.describeKeysLocked(status, &config, end)
+			*status.Workload, status.Oldest = r.workload(&config, from, end), r.jobAt(r.start)
+			status.OnlyFails = status.Workload.Failing > 0 && r.failures >= failureStreak
 			next = max(r.deliveredEnd(), from)
 			if blocker := p.delay.blocker; blocker != nil && blocker.last >= from && p.remainingLocked(blocker) > 0 {
 				next, blocked = max(blocker.first, from), true
@@ -73,6 +85,7 @@ func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueS
 	status.WindowFull = status.WindowFull && status.Ready > 0
 	status.Blocked = min(status.Blocked, status.Ready) // a record that is not due counts as delayed
 	status.Ready -= status.Blocked
+	status.Workload.Startable = min(status.Workload.Startable, status.Ready)
 
 	if config.DeadLetters {
 		letters, _ := l.opts.DeadLetters.Topic(queue.Group) // Problems reports the error once a letter waits
@@ -108,6 +121,41 @@ func (r *records) describe(s *adminapi.QueueStatus, c *GroupConfig, start, end i
 	// A full window is reported only if it holds back records, and mainly because of the retry backoff.
 	holdsBack := end > r.end && r.end-r.start >= r.window(c)
 	s.WindowFull = holdsBack && s.Retrying > s.InFlight+r.count(available)
+}
+
+// workload describes the readable offsets [start, end), without regard to the delay. describe must have updated the keys.
+func (r *records) workload(c *GroupConfig, start, end int64) health.Workload {
+	w := health.Workload{Busy: int64(r.countHolders()), Accepted: r.accepted}
+	for i := range r.ranges {
+		if s := &r.ranges[i]; !s.state.terminal() && s.state != archiving && s.lastFailure() != "" {
+			w.Failing += s.last - s.first + 1
+		}
+	}
+
+	if r.keys == nil {
+		w.Startable = r.offered(start, min(end, r.start+r.window(c)))
+		return w
+	}
+	for _, e := range r.keys.window(c.Locks) {
+		if e.state == available {
+			w.Startable++
+		}
+	}
+	return w
+}
+
+// jobAt describes an offset, or returns the zero value if it is complete or has never been reached.
+func (r *records) jobAt(offset int64) health.OldestJob {
+	s := offsetRange{first: offset, last: offset}
+	if i := r.find(offset); i < len(r.ranges) {
+		s = r.ranges[i]
+		s.first = offset
+	}
+	if offset < r.start || s.state.terminal() {
+		return health.OldestJob{}
+	}
+	span := r.firstSpan(&s, 0)
+	return health.OldestJob{Running: s.state == acquired, Failure: span.Failure, Behind: span.Behind}
 }
 
 // describeKeysLocked completes a status from describe for an ordered group. end is the end of the readable offsets.

@@ -104,6 +104,7 @@ func (a *acquirer) takeHeads(span batchSpan) {
 			break
 		}
 		r.extend(e.offset + 1)
+		r.holdSelected(e.offset, e.offset)
 		s := &r.ranges[r.find(e.offset)]
 		if s.state != available || e.batchCount == unread || e.turn > index.roundEnd {
 			continue

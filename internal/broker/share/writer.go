@@ -44,7 +44,7 @@ func (p *partition) write() {
 	defer p.mu.Unlock()
 	for p.closed == nil && p.written < p.changes {
 		written := p.changes // the last change that this write includes
-		if p.records.keys != nil || p.config().BackoffMs > 0 {
+		if p.records.keys != nil || p.records.postpones || p.config().BackoffMs > 0 {
 			p.records.forgetOutcomes()
 		}
 		start, changed := p.records.takeUnwritten()
