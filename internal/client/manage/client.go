@@ -357,10 +357,10 @@ func (c *Client) DeleteUser(user string) (jsontype.Done, error) {
 // Registry returns the schema registry, or the error of ClientOptions.Registry.
 func (c *Client) Registry() (*codec.Registry, error) { return c.registry() }
 
-// Producer checks that the topic exists and may be written to.
-func (c *Client) Producer(topic string, options records.ProducerOptions) (*records.Producer, error) {
+// Producer checks that the topic exists and may be written to. It sets the Timeout, DryRun and Explain of opts.
+func (c *Client) Producer(topic string, opts records.StreamOptions) (*records.Producer, error) {
 	return invoke(c, Target{Name: "produceMessages", topic: topic}, func(op *Operation) (*records.Producer, error) {
-		opts := records.StreamOptions{ProducerOptions: options, Timeout: c.timeout, DryRun: op.DryRun, Explain: op.commandError}
+		opts.Timeout, opts.DryRun, opts.Explain = c.timeout, op.DryRun, op.commandError
 		return c.manager.Records.NewProducer(op, topic, opts)
 	})
 }

@@ -123,7 +123,7 @@ func (f *fixture) topic(name string, partitions int32) {
 // produce writes records to the partitions that they name.
 func (f *fixture) produce(topic string, batch ...*kgo.Record) {
 	f.t.Helper()
-	p, err := f.Producer(topic, records.ProducerOptions{})
+	p, err := f.Producer(topic, records.StreamOptions{AllowExpired: true})
 	f.check(err)
 	defer p.Close()
 	for _, r := range batch {

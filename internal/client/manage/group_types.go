@@ -253,6 +253,6 @@ type WaitingRecord struct {
 
 // Affected is something that a finding affects.
 type Affected struct {
-	Kind string `json:"kind" doc:"broker, topic, group, record (topic/partition/offset), quota (its entity as a URL query) or page (of the console)."`
+	Kind string `json:"kind" doc:"broker, topic, group, record (topic/partition/offset), jobs (of a group), letters (in a topic), quota (its entity as a URL query) or page (of the console)."`
 	Name string `json:"name"`
 }

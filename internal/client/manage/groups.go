@@ -316,6 +316,9 @@ func (m *Manager) GroupFinding(group *sampler.Group, scope sampler.Scope) string
 	if group.Kind == sampler.KindShare && group.Dropping(scope) {
 		phrase = cmp.Or(phrase, health.DroppedPhrase)
 	}
+	if group.Failing(scope) {
+		phrase = cmp.Or(phrase, health.FailingPhrase)
+	}
 
 	// A transaction names its partitions as topic-partition, and the topic may contain hyphens too.
 	inTopic := func(partition string) bool {

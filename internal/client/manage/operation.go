@@ -172,7 +172,8 @@ var routeOperations = []requiredOperations{
 	{routes: []string{"reassign"}, cluster: "ALTER", topic: "ALTER_CONFIGS"},
 	{routes: []string{"getGroupConfigs"}, group: "DESCRIBE_CONFIGS"},
 	{routes: []string{"changeGroupConfigs"}, group: "ALTER_CONFIGS", topic: "WRITE"},
-	{routes: []string{"resetGroup"}, group: "READ", topic: "READ"},
+	{routes: []string{"listJobs"}, topic: "READ"},
+	{routes: []string{"resetGroup", "retryJobs", "skipJobs"}, group: "READ", topic: "READ"},
 	{routes: []string{"deleteGroup", "deleteGroups", "deleteGroupOffsets"}, group: "DELETE", topic: "READ"},
 	{routes: []string{"abortTransaction"}, transactional: "WRITE", cluster: "ALTER", topic: "READ"},
 }

@@ -48,7 +48,9 @@ func (op *Operation) ResetGroup(name string, req Reset) (ResetResult, error) {
 	if err != nil {
 		return ResetResult{}, err
 	}
-	r := &reset{op: op, manager: manager, group: group, req: req, partitions: partitions}
+	r := &reset{
+		op: op, manager: manager, group: group, req: req, partitions: partitions, effects: map[clusterinfo.TopicPartition]resetEffect{},
+	}
 	if err := r.findOffsets(); err != nil {
 		return ResetResult{}, err
 	}
@@ -83,7 +85,11 @@ type reset struct {
 	bounds     map[clusterinfo.TopicPartition]clusterinfo.Bounds
 	after      map[clusterinfo.TopicPartition]int64 // the new offsets; a partition without one is left unchanged
 	notes      map[clusterinfo.TopicPartition]string
+	effects    map[clusterinfo.TopicPartition]resetEffect
 }
+
+// resetEffect counts the records of a partition that a reset skips, and those that it makes the group consume again.
+type resetEffect struct{ skipped, repeated jsontype.Int64 }
 
 // resetPartitions returns the partitions whose offsets will change.
 func (op *Operation) resetPartitions(group *sampler.Group, req Reset) ([]clusterinfo.TopicPartition, error) {
@@ -331,11 +337,14 @@ func (r *reset) result() ResetResult {
 		if wasCommitted {
 			// An offset outside the log stands for no records, so both are clamped before they are compared.
 			row.Change = jsontype.Int64(records.Clamp(after, r.bounds[p]) - records.Clamp(before.Offset, r.bounds[p]))
-			if row.Change > 0 {
-				result.Skip += row.Change
-			} else {
-				result.Reread -= row.Change
+			effect := resetEffect{skipped: max(row.Change, 0), repeated: max(-row.Change, 0)}
+			if moves && r.group.Kind == sampler.KindShare {
+				effect = r.withCompleteJobs(p, effect)
+				row.Note = r.notes[p]
 			}
+			r.effects[p] = effect
+			result.Skip += effect.skipped
+			result.Reread += effect.repeated
 		}
 		result.Partitions = append(result.Partitions, row)
 	}
@@ -364,8 +373,9 @@ func (r *reset) commit(result *ResetResult) error {
 			}
 			result.Partitions[i].Problem = r.op.itemProblem(r.group.Name, err)
 			failed++
-			result.Skip -= max(0, row.Change)
-			result.Reread -= max(0, -row.Change)
+			effect := r.effects[clusterinfo.TopicPartition{Topic: row.Topic, Partition: row.Partition}]
+			result.Skip -= effect.skipped
+			result.Reread -= effect.repeated
 		}
 	}
 

@@ -47,6 +47,7 @@ type Cluster struct {
 	hasBalancer     bool     // `brolga cluster replication-factor` works
 	readableByKafka bool     // see clusterinfo.Features
 	fsyncPending    string   // the detail of health.FsyncPending
+	syncLimits      []string // the details of health.SyncsLimitRate
 }
 
 // Node is the configuration of a broker.
@@ -105,6 +106,9 @@ func Inspect(ctx context.Context, s *sampler.Sampler, observed health.Observatio
 	for _, fact := range observed.Facts.Value {
 		if fact.Name == health.FsyncPending {
 			cluster.fsyncPending = fact.Detail
+		}
+		if fact.Name == health.SyncsLimitRate {
+			cluster.syncLimits = append(cluster.syncLimits, fact.Detail)
 		}
 	}
 

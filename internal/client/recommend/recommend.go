@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -37,6 +38,7 @@ func (c Checker) Check(cluster *Cluster) []health.Finding {
 	run.checkVoters()
 	run.checkFormats()
 	run.checkFsyncPending()
+	run.checkSyncs()
 	return slices.Concat(run.critical, run.others)
 }
 
@@ -158,6 +160,22 @@ func (c *check) checkFsyncPending() {
 		Cause:   "A power failure can lose acknowledged records. " + c.fsyncPending,
 		Remedy: "Finish the upgrade. To switch without those nodes, set log.durability=fsync in the configuration of an upgraded node, " +
 			"and restart it. The active controller must be upgraded too.",
+	})
+}
+
+// checkSyncs states the rate to which slow syncs limit a producer. It is a notice, because such a disk is normal, as in a laptop.
+func (c *check) checkSyncs() {
+	if len(c.syncLimits) == 0 {
+		return
+	}
+
+	c.add(health.Finding{
+		Name:     health.SyncsLimitRate,
+		Severity: health.Notice,
+		Summary:  "Syncs limit producers that wait for each record",
+		Cause:    strings.Join(c.syncLimits[:min(len(c.syncLimits), 3)], " "),
+		Remedy: "A write with acks=all waits for a sync, which all concurrent writes share. " +
+			"Send records without waiting for each, use more producers, or use a disk with faster syncs. See docs/operate/checklist.md.",
 	})
 }
 

@@ -159,6 +159,9 @@ func TestChecks(t *testing.T) {
 		"old nodes delay fsync": {
 			safeCluster(3, nil).with(func(c *Cluster) { c.fsyncPending = "Why." }), map[string][]string{"fsync_pending": nil},
 		},
+		"slow syncs": {
+			safeCluster(3, nil).with(func(c *Cluster) { c.syncLimits = []string{"Why."} }), map[string][]string{"syncs_limit_rate": nil},
+		},
 		"the way back to Kafka is not given up unread": {
 			safeCluster(3, nil).with(func(c *Cluster) { c.readableByKafka = true }), map[string][]string{"readable_by_kafka": nil},
 		},

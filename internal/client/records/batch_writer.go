@@ -1,6 +1,7 @@
 package records
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
 // maxRoundBytes keeps a batch below the default of max.message.bytes.
@@ -20,8 +22,10 @@ const maxRoundBytes = 900 << 10
 // batchWriter produces any number of records in order, and reports the outcome of each. It sends them in rounds, with one batch
 // per partition, and makes the rounds smaller if a topic rejects their size. It therefore needs no permission to read
 // max.message.bytes. A broker rejects a whole batch for one invalid record, so the rounds also shrink until that record is alone.
+// A record that is too large on its own is sent once more, compressed.
 type batchWriter struct {
 	client      *kgo.Client
+	zstdClient  *kgo.Client     // connects only if a record needs it
 	timeout     time.Duration   // for a round
 	maxBytes    int             // bytes in a round with more than one record
 	maxRecords  int             // records in a round
@@ -34,21 +38,46 @@ type batchWriter struct {
 func newBatchWriter(rw *ReadWriter, options ProducerOptions, timeout time.Duration) (*batchWriter, error) {
 	// Retries end shortly before the timeout, so that the error is the broker's.
 	const backoff = 250 * time.Millisecond
-	client, err := NewProducerClient(rw.ClientOptions, options,
+	extra := []kgo.Opt{
 		kgo.ManualFlushing(),
 		kgo.MaxBufferedRecords(maxRoundBytes),
 		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }),
-		kgo.RecordRetries(1+int(timeout/backoff)*3/4))
+		kgo.RecordRetries(1 + int(timeout/backoff)*3/4),
+	}
+	client, err := NewProducerClient(rw.ClientOptions, options, extra...)
 	if err != nil {
 		return nil, err
 	}
 
+	options.Compression = "zstd"
+	zstdClient, err := NewProducerClient(rw.ClientOptions, options, extra...)
+	if err != nil {
+		client.Close()
+		return nil, err
+	}
+
 	return &batchWriter{
-		client: client, timeout: timeout, maxBytes: maxRoundBytes, maxRecords: maxRoundBytes, knownTopics: map[string]bool{},
+		client: client, zstdClient: zstdClient,
+		timeout: timeout, maxBytes: maxRoundBytes, maxRecords: maxRoundBytes, knownTopics: map[string]bool{},
 	}, nil
 }
 
-func (w *batchWriter) close() { w.client.Close() }
+func (w *batchWriter) close() {
+	w.client.Close()
+	w.zstdClient.Close()
+}
+
+// mayFit reports whether a batch with just r can be within maxBytes. It errs toward true, and leaves the last few bytes to the broker.
+func (w *batchWriter) mayFit(r *kgo.Record, maxBytes int64) bool {
+	fits := func(size int) bool { return int64(batch.HeaderSize+size) <= maxBytes }
+	return fits(RecordBytes(r)) || slices.ContainsFunc([]*kgo.Client{w.client, w.zstdClient}, func(client *kgo.Client) bool {
+		data := slices.Concat(r.Key, r.Value)
+		if compressor, ok := client.OptValue(kgo.WithCompressor).(kgo.Compressor); ok {
+			data, _ = compressor.Compress(new(bytes.Buffer), data)
+		}
+		return fits(len(data))
+	})
+}
 
 // write returns the errors of the records that were not acknowledged, and the first of those errors.
 func (w *batchWriter) write(ctx context.Context, records []*kgo.Record) (failed map[*kgo.Record]error, firstErr error) {
@@ -58,7 +87,12 @@ func (w *batchWriter) write(ctx context.Context, records []*kgo.Record) (failed 
 		var retry []*kgo.Record
 
 		w.maxRecords = min(2*w.maxRecords, maxRoundBytes) // recovers from the halving below
-		for i, err := range w.send(ctx, round) {
+		outcomes := w.send(ctx, w.client, round)
+		if len(round) == 1 && errors.Is(outcomes[0], kerr.MessageTooLarge) {
+			outcomes = w.send(ctx, w.zstdClient, round)
+		}
+
+		for i, err := range outcomes {
 			record := round[i]
 			if failure.Denied(err) {
 				err = failure.NeedOnTopic("WRITE", record.Topic)
@@ -113,11 +147,11 @@ func (w *batchWriter) nextRound(records []*kgo.Record) (round []*kgo.Record, siz
 
 // send produces a round and returns the outcome of each record, which is context.DeadlineExceeded for one that is still pending when the
 // wait ends. It sets broken if the wait was cut short, if retries ran out, or if the broker has lost the producer's sequence.
-func (w *batchWriter) send(ctx context.Context, round []*kgo.Record) []error {
+func (w *batchWriter) send(ctx context.Context, client *kgo.Client, round []*kgo.Record) []error {
 	var mu sync.Mutex
 	outcomes := slices.Repeat([]error{context.DeadlineExceeded}, len(round))
 	for i, r := range round {
-		w.client.Produce(context.WithoutCancel(ctx), r, func(_ *kgo.Record, err error) {
+		client.Produce(context.WithoutCancel(ctx), r, func(_ *kgo.Record, err error) {
 			mu.Lock()
 			defer mu.Unlock()
 			outcomes[i] = err
@@ -126,7 +160,7 @@ func (w *batchWriter) send(ctx context.Context, round []*kgo.Record) []error {
 
 	ctx, cancel := context.WithTimeout(ctx, w.timeout)
 	defer cancel()
-	w.broken = w.client.Flush(ctx)
+	w.broken = client.Flush(ctx)
 
 	mu.Lock()
 	defer mu.Unlock()

@@ -29,6 +29,7 @@ type Producer struct {
 
 	opts         StreamOptions
 	topic        *clusterinfo.Topic
+	rules        TopicRules
 	writer       *batchWriter
 	online       []int32 // the partitions that had a leader at the start, for records without a key
 	unkeyedBytes int     // bytes of records without a key, plus a random start; selects their partition
@@ -41,6 +42,8 @@ type StreamOptions struct {
 	Timeout time.Duration
 	// DryRun makes Write count the records without sending them.
 	DryRun bool
+	// AllowExpired accepts records that are already past the topic's retention.
+	AllowExpired bool
 	// Explain converts the errors of Prepare and Write to the form that the caller reports. It must return nil for nil.
 	Explain func(error) error
 }
@@ -64,6 +67,7 @@ func (rw *ReadWriter) NewProducer(ctx context.Context, topic string, opts Stream
 		return nil, failure.OfPartition(topic, 0, kerr.LeaderNotAvailable)
 	}
 	producer.unkeyedBytes = rand.IntN(len(producer.online)) * stickyBytes
+	producer.rules = rw.TopicRules(ctx, topic, opts.AllowExpired)
 
 	if producer.writer, err = newBatchWriter(rw, opts.ProducerOptions, opts.Timeout); err != nil {
 		return nil, err
@@ -78,7 +82,8 @@ func (p *Producer) Close() { p.writer.close() }
 // Partitions returns the partition count of the topic.
 func (p *Producer) Partitions() int { return len(p.topic.Partitions) }
 
-// Prepare sets the topic of a serialized record and, unless it has one, its partition.
+// Prepare sets the topic of a serialized record and, unless it has one, its partition. It fails if the topic is known to reject the
+// record, or to delete it at once.
 func (p *Producer) Prepare(r *kgo.Record) (err error) {
 	r.Topic = p.topic.Name
 	switch {
@@ -90,13 +95,22 @@ func (p *Producer) Prepare(r *kgo.Record) (err error) {
 		r.Partition = p.online[p.unkeyedBytes/stickyBytes%len(p.online)]
 		p.unkeyedBytes += min(RecordBytes(r), stickyBytes)
 	}
+
+	switch {
+	case err != nil:
+	case r.Key == nil && p.rules.needsKey:
+		err = failure.Invalid("", "The record has no key, which a compacted topic requires.")
+	case !p.writer.mayFit(r, p.rules.maxBytes):
+		err = ExplainProduceError(kerr.MessageTooLarge)
+	default:
+		err = p.rules.CheckAge(r)
+	}
 	return p.opts.Explain(err)
 }
 
-// Write produces prepared records, and adds them to the counts and the partitions of result. If it fails, it returns the index
-// of the first record that was not acknowledged. Later records may have been written to other partitions, but not to that one.
-func (p *Producer) Write(ctx context.Context, records []*kgo.Record, result *Produced) (firstFailed int, err error) {
-	var failed map[*kgo.Record]error
+// Write produces prepared records, and adds them to the counts and the partitions of result. If it fails, it returns the records that
+// were not acknowledged. Records after the first of those may have been written to other partitions, but not to the same one.
+func (p *Producer) Write(ctx context.Context, records []*kgo.Record, result *Produced) (failed map[*kgo.Record]error, err error) {
 	if !p.opts.DryRun {
 		failed, err = p.writer.write(ctx, records)
 	}
@@ -107,11 +121,10 @@ func (p *Producer) Write(ctx context.Context, records []*kgo.Record, result *Pro
 		}
 	}
 
-	firstFailed = slices.IndexFunc(records, func(r *kgo.Record) bool { return failed[r] != nil })
-	if firstFailed < 0 {
-		return 0, nil
+	if len(failed) == 0 {
+		return nil, nil
 	}
-	return firstFailed, p.opts.Explain(ExplainProduceError(err))
+	return failed, p.opts.Explain(ExplainProduceError(err))
 }
 
 // maxListedRecords is the maximum number of records that a response lists individually.

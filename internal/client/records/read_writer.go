@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
@@ -132,6 +133,10 @@ type Topics interface {
 	) map[clusterinfo.TopicPartition]clusterinfo.ListedOffset
 	// Reader returns a reader of a topic that fetches up to maxBytes from each partition at a time.
 	Reader(t *clusterinfo.Topic, maxBytes int32) *rangeread.Reader
+	// DescribeConfigs returns the named configs of each resource.
+	DescribeConfigs(
+		ctx context.Context, kind kmsg.ConfigResourceType, resources, names []string,
+	) (map[string][]kmsg.DescribeConfigsResponseResourceConfig, error)
 	// CheckTopic fails if the principal is known to lack a permission on a topic.
 	CheckTopic(ctx context.Context, op auth.Operation, topic string) error
 }

@@ -246,7 +246,7 @@ func jsonRowCases() []rowCase {
 			"id":{"type":"integer"},"self":{"$ref":"#"},"b":{"oneOf":[{"type":"null"},{"$ref":"#/definitions/B"}]}}}]}`,
 			"{id long, self json, b {id double}}", `{"id":1,"self":{"x":1},"b":{"id":2}}`, `[1 {"x":1} [2]]`),
 		rowsOf(`{"anyOf":[{"type":"string","format":"date-time"},{"type":"null"}]}`, "{value timestamptz}",
-			`"1969-12-31t23:59:59.9999999z"`, "[-1]", `"2024-01-01T00:00:00"`, "not a timestamp"),
+			`"1969-12-31t23:59:59.9999999z"`, "[-1]", `"1970-01-01T01:01+01:00"`, "[60000000]", `"2024-01-01T00:00:00"`, "not a timestamp"),
 		rowsOf(`{"anyOf":[{"type":"string","format":"date"},{"const":"never"}]}`, "{value string}", `"never"`, "[never]"),
 		rowsOf(`{"properties":{"l":{"type":"array","items":{"properties":{"n":{"type":"integer"},"j":{}}}},"s":{"type":"string"}}}`,
 			"{l list<{n long, j json}>, s string}",

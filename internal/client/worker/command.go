@@ -5,62 +5,64 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
+	"strings"
 	"syscall"
 	"time"
 )
 
-// exitRejected is EX_DATAERR of sysexits.h.
-const exitRejected = 65
+// The exit codes with a meaning: two of sysexits.h, and those with which a shell or env fails to start a program.
+const (
+	exitRejected, exitTryLater      = 65, 75
+	exitNotExecutable, exitNotFound = 126, 127
+)
 
-// guardScript kills its process group when its input ends, which also happens if this process is killed.
-const guardScript = `trap '' TERM; read line; kill -s KILL 0`
+const scriptAdvice = "a script must start with #! and an installed interpreter, and must not have CRLF line endings"
 
-// Command returns a handler that runs a command for each job, with the job as its input. It fails if the command does not exist.
-// The outputs are files, because a pipe would stay open as long as any child of the command.
-func Command(args []string, stdout, stderr *os.File) (Handler, error) {
-	_, err := exec.LookPath(args[0])
-
+// Command returns a handler that runs a command for each job, with the job as its input. guard is from StartGuard. The outputs are files,
+// because a pipe would stay open as long as any child of the command.
+func Command(args []string, guard io.Writer, stdout, stderr *os.File) Handler {
 	return func(ctx context.Context, job []byte) error {
-		// The guard leads a process group for the command and its children, which a terminal's Ctrl-C does not reach.
-		guard := exec.Command("/bin/sh", "-c", guardScript)
-		guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-		lifeline, err := guard.StdinPipe()
-		if err == nil {
-			err = guard.Start()
-		}
-		if err != nil {
-			return outage{err}
-		}
-		group := guard.Process.Pid
-		defer guard.Wait() //nolint:errcheck // it is always killed
-		defer lifeline.Close()
-
 		cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 		cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(job), stdout, stderr
-		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: group}
-		cmd.Cancel = func() error { return syscall.Kill(-group, syscall.SIGTERM) }
+		// A session has its own process group, which Ctrl-C does not reach, and no terminal, whose use would stop that group.
+		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+		cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
 		cmd.WaitDelay = time.Second // until SIGKILL follows, or until a child that holds the unread input is no longer waited for
-		if err := cmd.Start(); err != nil {
-			if errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ENOEXEC) {
-				err = fmt.Errorf("%w; a script must start with #! and an installed interpreter, and must not have CRLF line endings", err)
-			}
-			// Exiting would use an attempt of the job each time that a supervisor starts this process again.
-			return outage{err}
+
+		err := cmd.Start()
+		if errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ENOEXEC) {
+			err = fmt.Errorf("%w; %s", err, scriptAdvice)
 		}
+		if err != nil { // exiting would use an attempt of the job each time that a supervisor starts this process again
+			return &fault{error: err, blame: unavailable, reason: "the command could not start"}
+		}
+
+		// The writes fail only if somebody has killed the guard, which is no reason to stop working.
+		group := cmd.Process.Pid
+		fmt.Fprintln(guard, group, true)
+		defer fmt.Fprintln(guard, group, false)
 
 		err = cmd.Wait()
 		if err == nil || errors.Is(err, exec.ErrWaitDelay) {
-			_ = guard.Process.Kill() // spares what the command has left running
-			return nil
+			return nil // what the command has left running is spared
 		}
-
 		_ = syscall.Kill(-group, syscall.SIGKILL) // a child must not run alongside the next attempt
-		err = fmt.Errorf("the command failed: %w", err)
-		if cmd.ProcessState.ExitCode() == exitRejected {
-			return rejection{err}
-		}
-		return err
-	}, err
+		return commandFault(err, cmd.ProcessState)
+	}
+}
+
+func commandFault(err error, state *os.ProcessState) *fault {
+	f := &fault{error: fmt.Errorf("the command failed: %w", err), reason: strings.Replace(state.String(), "status", "code", 1)}
+	switch state.ExitCode() {
+	case exitRejected:
+		f.blame = jobRejected
+	case exitTryLater:
+		f.blame = unavailable
+	case exitNotExecutable, exitNotFound:
+		f.blame, f.error = unavailable, fmt.Errorf("%w, so a program could not be started; %s", f.error, scriptAdvice)
+	}
+	return f
 }

@@ -4,34 +4,34 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"errors"
+	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 func verdict(err error) string {
-	switch {
-	case err == nil:
+	if err == nil {
 		return "accept"
-	case errors.As(err, new(rejection)):
-		return "reject"
-	case errors.As(err, new(outage)):
-		return "outage"
 	}
-	return "release"
+	return [...]string{"release", "reject", "outage", "throttled", "doubtful"}[faultOf(err).blame]
 }
 
 func post(t *testing.T, url string, header http.Header) Handler {
 	t.Helper()
-	handler, err := Post(url, header)
+	handler, err := Post(url, header.Clone)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +53,8 @@ func TestStatusDecides(t *testing.T) {
 
 	handler := post(t, server.URL, http.Header{})
 	for want, statuses := range map[string][]int{
-		"accept": {200, 202, 204}, "reject": {422}, "outage": {301, 302, 307, 401, 429, 503}, "release": {400, 403, 404, 500, 502, 504},
+		"accept": {200, 202, 204}, "reject": {422}, "outage": {301, 302, 307, 401, 503}, "throttled": {429},
+		"doubtful": {403, 404, 405, 502}, "release": {400, 500, 504},
 	} {
 		for _, status := range statuses {
 			if got := verdict(handler(t.Context(), []byte(strconv.Itoa(status)))); got != want {
@@ -131,10 +132,7 @@ func runScript(ctx context.Context, t *testing.T, script string) (output *bufio.
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { reader.Close() })
-	handler, err := Command([]string{"sh", "-c", script}, writer, writer)
-	if err != nil {
-		t.Fatal(err)
-	}
+	handler := Command([]string{"sh", "-c", script}, io.Discard, writer, writer)
 
 	done := make(chan error, 1)
 	go func() {
@@ -147,8 +145,8 @@ func runScript(ctx context.Context, t *testing.T, script string) (output *bufio.
 func TestExitCodeDecides(t *testing.T) {
 	t.Parallel()
 	for script, want := range map[string]string{
-		"test $(wc -c) = 1048576": "accept", "exit 0": "accept", "exit 65": "reject", "exit 1": "release", "exit 127": "release",
-		"kill -9 $$": "release", "sleep 3600 & exit 1": "release",
+		"test $(wc -c) = 1048576": "accept", "exit 0": "accept", "exit 65": "reject", "exit 1": "release",
+		"exit 75": "outage", "exit 126": "outage", "exit 127": "outage", "kill -9 $$": "release", "sleep 3600 & exit 1": "release",
 	} {
 		output, result := runScript(t.Context(), t, script)
 		if got := verdict(<-result); got != want {
@@ -193,12 +191,107 @@ func TestScriptThatCannotStartIsAnOutageWithACause(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		handler, err := Command([]string{path}, os.Stdout, os.Stderr)
-		if err != nil {
-			t.Fatal(err)
-		}
+		handler := Command([]string{path}, io.Discard, os.Stdout, os.Stderr)
 		if err := handler(t.Context(), nil); verdict(err) != "outage" || !strings.Contains(err.Error(), "CRLF") {
 			t.Errorf("%q: got %s: %v", text, verdict(err), err)
+		}
+	}
+}
+
+// serveBytes answers each connection with a response after its first read, and closes it.
+func serveBytes(t *testing.T, response string) (url string) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { listener.Close() })
+	go func() {
+		for {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			conn.Read(make([]byte, 100))
+			conn.Write([]byte(response))
+			conn.Close()
+		}
+	}()
+	return "http://" + listener.Addr().String()
+}
+
+func TestResponseBeforeTheJobIsReadDecides(t *testing.T) {
+	t.Parallel()
+	job := make([]byte, 8<<20)
+	for _, response := range []string{"HTTP/1.1 503 Maintenance\r\nContent-Length: 0\r\n\r\n", "\x15\x03\x03\x00\x02\x02\x46"} {
+		handler := post(t, serveBytes(t, response), http.Header{})
+		for range 30 {
+			if err := handler(t.Context(), job); verdict(err) != "outage" {
+				t.Fatalf("%q: got %s: %v", response, verdict(err), err)
+			}
+		}
+	}
+}
+
+func TestFaultHasTheWaitAndTheRedirectButNoSecret(t *testing.T) {
+	t.Parallel()
+	for header, want := range map[string]time.Duration{
+		"20": 20 * time.Second, "86400": time.Hour, "-1": 0, "Mon, 01 Jan 2001 00:00:00 GMT": 0,
+	} {
+		url := serveBytes(t, "HTTP/1.1 302 secret\r\nRetry-After: "+header+"\r\nLocation: https://u:secret@sso.test/login?secret\r\n\r\n")
+		f := faultOf(post(t, url, http.Header{})(t.Context(), nil))
+		if f.retryAfter != want {
+			t.Errorf("Retry-After: %s gives %v, want %v", header, f.retryAfter, want)
+		}
+		if got := f.reason + "; " + f.Error(); got != "status 302; the handler responded with status 302, and redirects to sso.test/login" {
+			t.Errorf("got %s", got)
+		}
+	}
+}
+
+func TestOnlyIsolatedFailuresCanUseAttempts(t *testing.T) {
+	t.Parallel()
+	for blamed, want := range map[blame][2]wire.Postponement{ // after a failure, and after a success
+		jobFailed:   {wire.NotPostponed, wire.NotPostponed},
+		jobRejected: {wire.NotPostponed, wire.NotPostponed},
+		unavailable: {wire.PostponedFreely, wire.PostponedIsolated},
+		notAtFault:  {wire.PostponedFreely, wire.PostponedFreely},
+		doubtful:    {wire.PostponedDoubtfully, wire.ReleasedIsolated},
+	} {
+		for i, success := range []*time.Time{nil, new(time.Now())} {
+			if got := (&fault{blame: blamed, success: success}).postponement(); got != want[i] {
+				t.Errorf("blame %d, isolated %v: got %d, want %d", blamed, success != nil, got, want[i])
+			}
+		}
+	}
+}
+
+func TestGuardKillsOnlyTheCommandsThatAreRunning(t *testing.T) {
+	t.Parallel()
+	var commands [2]*exec.Cmd
+	for i := range commands {
+		commands[i] = exec.Command("sleep", "3600")
+		commands[i].SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+		if err := commands[i].Start(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	RunGuard(strings.NewReader(fmt.Sprintf("%d true\n%d true\n%[2]d false\n", commands[0].Process.Pid, commands[1].Process.Pid)))
+
+	for i, want := range []string{"signal: killed", "signal: terminated"} {
+		commands[i].Process.Signal(syscall.SIGTERM)
+		if got := fmt.Sprint(commands[i].Wait()); got != want {
+			t.Errorf("command %d ended with %s, want %s", i, got, want)
+		}
+	}
+}
+
+func TestThrottledJobWithALongWaitDoesNotPauseTheWorkers(t *testing.T) {
+	t.Parallel()
+	for f, want := range map[*fault]bool{
+		{blame: notAtFault, retryAfter: time.Minute}: false, {blame: notAtFault}: true, {blame: unavailable, retryAfter: time.Minute}: true,
+	} {
+		if f.suggestsOutage() != want {
+			t.Errorf("blame %d and a wait of %v: want %v", f.blame, f.retryAfter, want)
 		}
 	}
 }

@@ -48,12 +48,12 @@ func TestFailingRegistryIsAnOutage(t *testing.T) {
 
 			job, err := jobs.encode(record, 1)
 			if status == http.StatusForbidden && c.value == sizeOfALong {
-				if !strings.Contains(string(job), "117729385") {
-					t.Errorf("%q: got %s, %v, want a long, because the schema belongs to another topic", c, job, err)
+				if !strings.Contains(string(job), "base64") {
+					t.Errorf("%q: got %s, %v, want the bytes, because the schema belongs to another topic", c, job, err)
 				}
 				continue
 			}
-			if verdict(err) != "outage" {
+			if verdict(err) != "throttled" {
 				t.Fatalf("%q, status %d: got %s, %v, want an outage", c, status, job, err)
 			}
 			if names := strings.Contains(err.Error(), "You need DESCRIBE"); names != (status == http.StatusForbidden) {
@@ -66,4 +66,49 @@ func TestFailingRegistryIsAnOutage(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestFormatOfAJobIsNotGuessed(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/schemas/ids/7", "/schemas/ids/8":
+			fmt.Fprint(w, `{"schema":"\"string\""}`)
+		case "/schemas/ids/7/versions":
+			fmt.Fprint(w, `[{"subject":"jobs-value","version":1}]`)
+		case "/schemas/ids/8/versions":
+			fmt.Fprint(w, `[{"subject":"other-value","version":1}]`)
+		default:
+			http.Error(w, `{"error_code":40403,"message":"no"}`, http.StatusNotFound)
+		}
+	}))
+	defer server.Close()
+	jobs := &jobEncoder{pool: &pool{registry: registryFinder{find: func() (*codec.Registry, error) {
+		return codec.Open(t.Context(), codec.Config{URLs: []string{server.URL}}, nil, nil, time.Now)
+	}}}}
+	check := func(format, value, want string) {
+		t.Helper()
+		jobs.pool.ValueFormat = format
+		job, err := jobs.encode(&kgo.Record{Topic: "jobs", Value: []byte(value)}, 1)
+		if got := fmt.Sprint(string(job), err); !strings.Contains(got, want) || strings.Contains(got, "Original") {
+			t.Errorf("%q as %q: got %s, want %s", value, format, got, want)
+		}
+	}
+
+	const binary = `"valueEncoding":"base64"`
+	for _, value := range []string{"\x08\x96\x01\x01", "\x08\x96\x01\x12\x03abc", "\x81\xa1a\x01", "\x00\x00\x00\x00\x08\x7fpixels"} {
+		check("", value, binary)
+	}
+	for id := range 40 { // more than a decoder looks up in vain
+		check("", fmt.Sprintf("\x00\x00\x00\x18%cftypheic", id), binary)
+	}
+	check("", `{"a": 1}`, `"value":{"a":1},"headers"`)
+	check("", "\x00\x00\x00\x00\x07\x0ahello", `hello`)
+	check("", "\x00\x00\x00\x00\x08\x0ahello", `hello`)
+	check("", "\x00\x00\x00\x00\x07\x7fhello", "does not match schema 7")
+	check("schema", "\x00\x00\x00\x00\x09\x0ahello", "Schema 9 is not in")
+	check("long", "\x00\x00\x00\x00\x00\x00\x01\x00", `"value":"256"`)
+	check("long", "text", "not in the format long")
+	check("string", `{"a": 1}`, `"value":"{\"a\": 1}"`)
+	check("base64", "text", `"value":"dGV4dA==",`+binary)
 }

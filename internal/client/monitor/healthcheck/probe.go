@@ -169,6 +169,7 @@ type endpoint struct {
 	reserve      *int64                 // log.dir.reserve.bytes; nil until it has been requested
 	store        *health.ObjectStore    // nil if the broker uses neither tiered storage nor backups
 	replicas     adminapi.ReplicaStatus // sampled together with dirs
+	clock        *health.ClockOffset    // nil if the broker does not report its time, or has never responded quickly enough
 	storeAt      time.Time
 	testingStore bool // the broker has yet to find out whether its store works
 	plaintext    bool
@@ -178,17 +179,22 @@ type endpoint struct {
 
 func (e *endpoint) responds() bool { return e.err == nil }
 
+// hangs reports whether the broker has an unresponsive disk. It may then be unable to store new metadata, and serve the old.
+func (e *endpoint) hangs() bool { return e.replicas.Facts.Has(health.DiskUnresponsive) }
+
 // forbidden reports whether the console declined to connect on behalf of this user.
 func (e *endpoint) forbidden() bool {
 	var own *failure.Error
 	return errors.As(e.err, &own) && failure.Denied(own)
 }
 
-// isBetterSource prefers brokers in contact with the latest controller, then advertised addresses.
+// isBetterSource prefers brokers in contact with the latest controller and with working disks, then advertised addresses.
 func (e *endpoint) isBetterSource(other *endpoint) bool {
 	switch {
 	case e.noController != other.noController:
 		return other.noController
+	case e.hangs() != other.hangs():
+		return other.hangs()
 	case e.quorum.LeaderEpoch != other.quorum.LeaderEpoch:
 		return e.quorum.LeaderEpoch > other.quorum.LeaderEpoch
 	case len(e.live) != len(other.live) && (e.describeDenied || e.quorumHidden):
@@ -232,7 +238,13 @@ func (p *Probe) LogDirs() health.Sample[[]health.LogDir] {
 		Denied: p.source != nil && p.source.describeDenied}
 	for _, e := range p.sortedEndpoints() {
 		if e.id != unknownBroker && e.responds() && !e.describeDenied {
-			sample.Value = append(sample.Value, e.dirs...)
+			// The broker knows better whether a directory is full than its free bytes show.
+			sample.Value = append(sample.Value, e.replicas.FullDirs...)
+			for _, dir := range e.dirs {
+				if dir.Offline || !slices.ContainsFunc(e.replicas.FullDirs, func(full health.LogDir) bool { return full.Path == dir.Path }) {
+					sample.Value = append(sample.Value, dir)
+				}
+			}
 			sample.At = slices.MinFunc([]time.Time{sample.At, e.dirsAt}, time.Time.Compare)
 			sample.Hidden = sample.Hidden || e.dirsHidden
 		}
@@ -242,8 +254,9 @@ func (p *Probe) LogDirs() health.Sample[[]health.LogDir] {
 	return sample
 }
 
-// replicaStatus combines the latest reports of the responding brokers.
+// replicaStatus combines the latest reports of the responding brokers, and adds the facts about their clocks.
 func (p *Probe) replicaStatus() (all adminapi.ReplicaStatus) {
+	var clocks []health.ClockOffset
 	for _, e := range p.sortedEndpoints() {
 		if e.responds() && !e.describeDenied {
 			all.Problems = append(all.Problems, e.replicas.Problems...)
@@ -254,8 +267,13 @@ func (p *Probe) replicaStatus() (all adminapi.ReplicaStatus) {
 			all.Tables = append(all.Tables, e.replicas.Tables...)
 			all.Notifiers = append(all.Notifiers, e.replicas.Notifiers...)
 			all.Certificates = append(all.Certificates, e.replicas.Certificates...)
+			if e.clock != nil {
+				clocks = append(clocks, *e.clock)
+			}
 		}
 	}
+
+	all.Facts = append(all.Facts, health.CompareClocks(clocks)...)
 	return all
 }
 

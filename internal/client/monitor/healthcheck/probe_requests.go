@@ -45,7 +45,7 @@ func (e *endpoint) ping(ctx context.Context, prober *Prober, retry bool) {
 	}
 
 	// The details are discarded, so that they are requested again after the outage.
-	e.reserve = nil
+	e.reserve, e.clock = nil, nil
 	e.dirs = nil
 	e.dirsAt = time.Time{}
 	e.tlsAt = time.Time{}
@@ -71,7 +71,7 @@ func (e *endpoint) probe(ctx context.Context, prober *Prober) {
 
 	if e.id != unknownBroker && started.Sub(e.dirsAt) >= slowProbeInterval {
 		_ = attempt(ctx, false, func(ctx context.Context) error { // the last sample expires
-			if err := callIfSupported(ctx, e.broker, adminapi.ReplicaStatusOperation, &e.replicas); err != nil {
+			if err := e.readReplicaStatus(ctx, prober); err != nil {
 				return err
 			}
 			key := failure.DenialKey{Request: "DescribeLogDirs", Resource: e.address}
@@ -92,6 +92,20 @@ func (e *endpoint) probe(ctx context.Context, prober *Prober) {
 	}
 
 	e.checkController(ctx, prober, hadController)
+}
+
+// readReplicaStatus reads the broker's own report, and compares its clock with the local one.
+func (e *endpoint) readReplicaStatus(ctx context.Context, prober *Prober) error {
+	sent := prober.Now()
+	if err := callIfSupported(ctx, e.broker, adminapi.ReplicaStatusOperation, &e.replicas); err != nil {
+		return err
+	}
+
+	// The broker has read its clock at some time during the request. A slow one, as after a pause of either side, says too little.
+	if uncertainty := prober.Now().Sub(sent) / 2; e.replicas.ClockMs != 0 && uncertainty <= health.MaxClockError {
+		e.clock = &health.ClockOffset{Broker: e.id, Ahead: time.UnixMilli(e.replicas.ClockMs).Sub(sent) - uncertainty}
+	}
+	return nil
 }
 
 // checkController determines whether the broker can reach an active controller.

@@ -132,10 +132,10 @@ func (p *Probe) checkEndpoints(prober *Prober, check func(*endpoint)) {
 }
 
 // avoidIsolatedBrokers directs RequestAny to a broker that is in contact with the active controller
-// while some are not. A broker that is cut off keeps serving outdated metadata.
+// while some are not. A broker that is cut off, or whose disk hangs, keeps serving outdated metadata.
 func (prober *Prober) avoidIsolatedBrokers(p *Probe) {
 	for _, e := range p.endpoints {
-		if p.source.id != unknownBroker && (e.noController || e.err != nil) {
+		if p.source.id != unknownBroker && (e.noController || e.err != nil || e.hangs()) {
 			prober.Pool.Prefer(p.source.id)
 			return
 		}

@@ -56,7 +56,7 @@ func (s Snapshot) Observe(minISR func(topic string) int) health.Observations {
 
 		status := probe.replicaStatus() // LogDirs reports if it is outdated
 		observed.Replicas = health.Current(status.Problems, s.Now)
-		observed.Facts = health.Current(status.Facts, s.Now)
+		observed.Facts = health.Current[[]health.BrokerFact](status.Facts, s.Now)
 		observed.Mirrors = health.Current(status.Mirrors, s.Now)
 		observed.Memory = health.Current(status.Memory, s.Now)
 		observed.Queues = health.Current(status.Queues, s.Now)

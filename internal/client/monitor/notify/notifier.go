@@ -24,6 +24,9 @@ const (
 	resolveStep = time.Minute     // how long the finding must have been absent
 	updateStep  = 2 * time.Minute // the time between messages about further resources
 	maxSteps    = 15
+	// promptSteps is the number of messages in a streak after which one about further resources need not wait. One failure often
+	// reaches several groups or brokers within minutes, and one that recovers while its message waits would never be named.
+	promptSteps = 5
 	streakGap   = time.Hour // the time without messages that ends a streak
 )
 
@@ -45,6 +48,10 @@ type Sample struct {
 
 // Notifier posts the findings of one cluster to a webhook.
 type Notifier struct {
+	// LastWords, if set, is called when Run ends. It returns the findings for which the console's broker is exiting, and that no other
+	// console can report.
+	LastWords func() Sample
+
 	url       *url.URL
 	format    string
 	cluster   string
@@ -118,9 +125,25 @@ func (n *Notifier) Run(ctx context.Context, log *slog.Logger) {
 	for {
 		select {
 		case <-ctx.Done():
+			n.sendLastWords(context.WithoutCancel(ctx), log)
 			return
 		case s := <-n.samples:
 			n.process(ctx, s, log)
+		}
+	}
+}
+
+// sendLastWords makes one attempt to post each finding of LastWords.
+func (n *Notifier) sendLastWords(ctx context.Context, log *slog.Logger) {
+	if n.LastWords == nil {
+		return
+	}
+
+	s := n.LastWords()
+	for _, finding := range s.Findings {
+		resources, _ := finding.Resources()
+		if err := n.deliver(ctx, s, finding.Name, health.Notification{Summary: finding.Summary, Resources: resources}); err != nil {
+			log.Warn("Failed to send a notification", "err", err)
 		}
 	}
 }
@@ -228,7 +251,7 @@ func (n *Notifier) nextNotification(s Sample, name health.Name) (next health.Not
 	next.Resolved, next.Summary, next.Count = false, wording.Clip(finding.Summary, maxText), finding.Count
 	next.Resources, next.Subjects = finding.Resources()
 	lasted, spread := n.assess(s.Now, name, last, next)
-	isUpdateDue := spread && quietFor >= steps*updateStep
+	isUpdateDue := spread && (steps <= promptSteps || quietFor >= steps*updateStep)
 	return next, name.Severity() != health.Notice && lasted && (!firing || isUpdateDue)
 }
 

@@ -415,18 +415,18 @@ func TestThousandGroupsDoNotFlood(t *testing.T) {
 	}
 	w.pass(10 * time.Minute)
 
-	if len(w.log) != 3 {
-		t.Errorf("got %d messages, want 3", len(w.log))
+	if len(w.log) != promptSteps+2 {
+		t.Errorf("got %d messages, want %d", len(w.log), promptSteps+2)
 	}
 
 	w.groups = append(w.groups, w.late("beyond the first hundred"))
-	w.pass(10 * time.Minute)
+	w.pass(20 * time.Minute)
 	if got, want := w.messages[len(w.messages)-1].Summary, "1001 groups are late"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 
 	w.groups = slices.Insert(w.groups[:500], 0, w.late("among the first hundred"))
-	w.pass(10 * time.Minute)
+	w.pass(20 * time.Minute)
 	if got, want := w.messages[len(w.messages)-1].Summary, "501 groups are late"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -448,6 +448,17 @@ func TestOpenFindingDoesNotHideAnotherResource(t *testing.T) {
 	}
 	w.expect("0s firing group_late [group old topic t]",
 		"1h0m0s firing group_late [group old group orders]", "3h0m0s firing group_late [group old group orders]")
+}
+
+func TestSecondLateGroupIsSentAtOnce(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	for _, groups := range [][]health.Group{{w.late("a")}, {w.late("a"), w.late("b")}, {w.late("a")}} {
+		w.groups = groups
+		w.pass(30 * time.Second)
+	}
+	w.pass(10 * time.Minute)
+	w.expect("0s firing group_late [group a topic t]", "30s firing group_late [group a group b]")
 }
 
 func TestFailingReceiverIsRetriedAndReported(t *testing.T) {

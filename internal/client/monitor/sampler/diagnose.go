@@ -29,8 +29,9 @@ func (s *Sampler) Diagnose(ctx context.Context) health.Observations {
 		return b == nil || !b.undecided
 	})
 
-	if health.Evaluate(s.Health().ObserveBrokers()).Find(health.BrokerIsolated) != nil {
-		s.AwaitRefresh(ctx, s.Meta) // the metadata may have come from the isolated broker
+	report := health.Evaluate(s.Health().Observe(func(string) int { return 0 }))
+	if report.Find(health.BrokerIsolated) != nil || report.Find(health.DiskUnresponsive) != nil {
+		s.AwaitRefresh(ctx, s.Meta) // the metadata may have come from that broker, and be outdated
 	}
 
 	if topics := s.Health().UnderReplicatedTopics(); len(topics) > 0 {
@@ -45,6 +46,7 @@ func (s *Sampler) Diagnose(ctx context.Context) health.Observations {
 		s.LogDirs.poll(ctx, s.Now) // for addLargestTopics
 	}
 
+	s.AwaitRefresh(ctx, s.redrives)
 	observed := s.observations(ctx)
 	if b := s.Blocked.Newest.Load(); b != nil && b.undecided && len(observed.Blocked.Value) == 0 {
 		observed.Blocked.Hidden = true

@@ -36,7 +36,11 @@ func (s *Sampler) Lags() (all []metrics.GroupLag, ok bool) {
 		}
 
 		for _, topic := range slices.Sorted(maps.Keys(lags)) {
-			all = append(all, metrics.GroupLag{Group: name, Topic: topic, Lag: lags[topic], Wait: group.Wait(Scope{Topic: topic})})
+			lag := metrics.GroupLag{Group: name, Topic: topic, Lag: lags[topic], Wait: group.Wait(Scope{Topic: topic})}
+			if work := group.Workload(Scope{Topic: topic}); work != nil {
+				lag.IsQueue, lag.Startable, lag.Busy = true, work.Startable, work.Busy
+			}
+			all = append(all, lag)
 		}
 	}
 	return all, true

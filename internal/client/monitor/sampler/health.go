@@ -23,6 +23,7 @@ type healthPollers struct {
 	Incidents *healthcheck.Incidents // shared with the Collector
 
 	connectors *Poller[[]health.ConnectCluster]
+	redrives   *Poller[redrives]
 	prober     healthcheck.Prober
 
 	awaitMu    sync.Mutex
@@ -36,8 +37,10 @@ func (s *Sampler) openHealth() {
 		if prev != nil && !slices.Equal(prev.Registered, now.Registered) {
 			s.Meta.PollNow() // the brokers have changed
 		}
+		s.redrives.PollNow() // it sends requests only while there are recent dead letters
 	}
 
+	s.redrives = newPoller(0, 0, s.fetchRedrives)
 	s.Blocked = newPoller(time.Second, 0, s.fetchBlockedGroups)
 	s.connectors = newPoller(2*time.Second, 0, func(ctx context.Context, _ *[]health.ConnectCluster) (*[]health.ConnectCluster, error) {
 		return new(healthcheck.Connectors(ctx, s.Connect)), nil
@@ -49,7 +52,7 @@ func (s *Sampler) openHealth() {
 func (s *Sampler) startHealth() {
 	s.StartProbes()
 	s.running.Go(func() { s.runTopicConfigs(s.ctx) })
-	s.startPollers(s.Meta.run, s.Ends.run, s.Groups.run, s.Transactions.run, s.Blocked.runWhileWatched)
+	s.startPollers(s.Meta.run, s.Ends.run, s.Groups.run, s.Transactions.run, s.redrives.run, s.Blocked.runWhileWatched)
 	if len(s.Connect) > 0 {
 		s.startPollers(s.connectors.runWhileWatched)
 	}
@@ -118,11 +121,13 @@ func (s *Sampler) observations(ctx context.Context) health.Observations {
 	return observed
 }
 
-// ObserveClients adds the latest samples of groups and connectors to o. It sends no requests, and
+// ObserveClients adds the latest samples of groups and connectors to o, and removes redriven dead letters. It sends no requests, and
 // allows for the long intervals of a cluster without viewers.
 func (s *Sampler) ObserveClients(o *health.Observations) { s.observeClients(o, 3*maxSampleInterval) }
 
 func (s *Sampler) observeClients(observed *health.Observations, maxAge time.Duration) {
+	observed.Queues.Value = s.withoutRedriven(observed.Queues.Value)
+
 	observed.Groups.MaxAge, observed.Blocked.MaxAge = maxAge, maxAge
 	if g := s.Groups.Newest.Load(); g != nil {
 		observed.Groups.At = slices.MinFunc([]time.Time{s.Groups.SampledAt(), s.Ends.SampledAt()}, time.Time.Compare)

@@ -39,6 +39,9 @@ type pollLoop struct {
 	at           time.Time       // time of the latest result
 	lastDuration time.Duration   // of the latest poll
 	polled       time.Time       // when the latest request ended
+	soon         time.Time       // for when PollSoon has last scheduled a poll
+	changes      int             // calls of PollSoon
+	changesSeen  int             // those of them that came before the latest finished poll
 }
 
 // A poller waits costFactor times the duration of its last request before sending the next. While a page is open, that
@@ -126,7 +129,7 @@ func (p *pollLoop) floor() time.Duration {
 func (p *pollLoop) poll(ctx context.Context, now func() time.Time) {
 	// Callers of refresh that arrive from now on wait for the next poll, which starts after their call.
 	p.mu.Lock()
-	waiting := p.waiting
+	waiting, changes := p.waiting, p.changes
 	p.waiting = nil
 	p.mu.Unlock()
 
@@ -134,7 +137,7 @@ func (p *pollLoop) poll(ctx context.Context, now func() time.Time) {
 	err := p.update(ctx)
 
 	p.mu.Lock()
-	p.err, p.polled = err, now()
+	p.err, p.polled, p.changesSeen = err, now(), changes
 	p.lastDuration = now().Sub(begun)
 	if err == nil {
 		p.at = now()
@@ -149,6 +152,25 @@ func (p *pollLoop) poll(ctx context.Context, now func() time.Time) {
 // PollNow triggers a poll without waiting for the result.
 func (p *pollLoop) PollNow() {
 	sched.Notify(p.wake)
+}
+
+// soonInterval is the least time between the polls that PollSoon triggers.
+const soonInterval = 100 * time.Millisecond
+
+// PollSoon is PollNow for a change that a script may repeat without a pause, which would keep the poller busy. Until that poll,
+// Fresh treats the result as expired.
+func (p *pollLoop) PollSoon() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.changes++
+	now := time.Now()
+	if p.soon.After(now) {
+		return // that poll will see this change too
+	}
+
+	delay := max(0, p.soon.Add(soonInterval).Sub(now))
+	p.soon = now.Add(delay)
+	time.AfterFunc(delay, p.PollNow)
 }
 
 // refresh triggers a poll that starts after the call, and waits until it finishes or ctx is canceled.
@@ -192,15 +214,16 @@ func (p *pollLoop) freshen(ctx context.Context, now func() time.Time, maxAge tim
 
 	maxAge = max(maxAge, p.floor())
 	p.mu.Lock()
-	age, cost, failing := now().Sub(p.at), p.lastDuration, p.err != nil
+	expired := now().Sub(p.at) > maxAge || p.changes > p.changesSeen
+	cost, failing := p.lastDuration, p.err != nil
 	outdated := failing && p.slow == 0 && now().Sub(p.polled) > maxErrorAge
 	p.mu.Unlock()
 
 	if outdated {
 		hasResult, failing = false, false // wait as for the first request
 	}
-	if failing || (hasResult && (age <= maxAge || cost > cheapRequest)) {
-		if age > maxAge {
+	if failing || (hasResult && (!expired || cost > cheapRequest)) {
+		if expired {
 			p.PollNow()
 		}
 		return

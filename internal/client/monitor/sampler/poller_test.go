@@ -75,6 +75,55 @@ func TestOnDemandPoller(t *testing.T) {
 	})
 }
 
+func TestPollSoonLimitsItsRateAndFollowsTheLastCall(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var requests, writes atomic.Int64
+		p := newPoller(time.Hour, 0, func(context.Context, *int64) (*int64, error) {
+			requests.Add(1)
+			return new(writes.Load()), nil
+		})
+		go p.run(t.Context(), time.Now, func() bool { return true })
+
+		p.PollSoon()
+		synctest.Wait()
+		if n := requests.Load(); n != 1 {
+			t.Errorf("got %d requests right after the first call, want 1", n)
+		}
+
+		for range 950 {
+			time.Sleep(time.Millisecond)
+			writes.Add(1)
+			p.PollSoon()
+		}
+		time.Sleep(time.Minute)
+		if n := requests.Load(); n != 11 {
+			t.Errorf("got %d requests for a second of calls, want 11", n)
+		}
+		if seen := *p.Newest.Load(); seen != 950 {
+			t.Errorf("the last request saw %d writes, want 950", seen)
+		}
+	})
+}
+
+func TestFreshSeesEveryAnnouncedChange(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var writes atomic.Int64
+		p := newPoller(time.Hour, time.Hour, func(context.Context, *int64) (*int64, error) { return new(writes.Load()), nil })
+		go p.run(t.Context(), time.Now, func() bool { return true })
+
+		for range 3 {
+			want := writes.Add(1)
+			p.PollSoon()
+			if got := *p.Fresh(t.Context(), time.Now, time.Second); got != want {
+				t.Errorf("the result has %d writes, want %d", got, want)
+			}
+			synctest.Wait()
+		}
+	})
+}
+
 // Fresh refreshes an expired result, and keeps the last result after a failure.
 func TestPollerFresh(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -45,6 +45,7 @@ type GroupProgress struct {
 	firstSeen time.Time
 	active    time.Time // when it last had members or a commit
 	committed time.Time // when it last had a commit
+	succeeded time.Time // when a job of a share group last did
 	workedOff time.Time // when it last committed a record that had waited for half the limit
 }
 
@@ -52,6 +53,7 @@ type GroupProgress struct {
 type backlog struct {
 	topicID   [16]byte
 	done, end int64     // see Commit.progress
+	size      int64     // likewise
 	start     int64     // the log start offset
 	paced     bool      // see Commit.paced
 	moved     time.Time // when done last advanced, or the backlog was first seen
@@ -204,8 +206,9 @@ func (g *Group) measure(was *Group, allEnds *Ends) {
 		pending, tracked := was.Progress.backlogs[p]
 		before, known := was.Commits[p]
 		ends := allEnds.Get(p.Topic, p.Partition)
-		// Offsets in a topic that the members no longer subscribe to are not a backlog.
-		if ends.End < 0 || (len(subscribed) > 0 && !subscribed[p.Topic]) {
+		// Offsets in a topic that the members no longer subscribe to are not a backlog. A queue's are, because each of its topics may have
+		// workers of its own.
+		if ends.End < 0 || (len(subscribed) > 0 && !subscribed[p.Topic] && g.Kind != KindShare) {
 			continue
 		}
 
@@ -213,18 +216,22 @@ func (g *Group) measure(was *Group, allEnds *Ends) {
 			progress.committed, progress.active = g.At, g.At
 		}
 
+		if commit.succeededSince(before) {
+			progress.succeeded = g.At
+		}
+
 		if commit.Queue == nil && (before.paced() || pending.paced) {
 			progress.backlogs[p] = backlog{paced: true} // without the leader's counts, delayed records would seem to be waiting
 			continue
 		}
 
-		done, end := commit.progress(ends.End)
+		done, end, size := commit.progress(ends.End)
 		id := allEnds.meta.Topics[p.Topic].ID
 		movedBack := commit.Offset < before.Offset || end < pending.end
 		sameBacklog := pending.topicID == id && !movedBack && pending.paced == commit.paced()
 		continues := known && (!tracked || sameBacklog)
 		if continues {
-			growth += max(0, end-done) - (pending.end - pending.done)
+			growth += size - pending.size
 		}
 
 		if !continues || !tracked { // which includes a reset of the offset, a truncation and a recreated topic
@@ -234,8 +241,9 @@ func (g *Group) measure(was *Group, allEnds *Ends) {
 			progress.workedOff = g.At
 		}
 		if end > done {
+			pending.size = size
 			progress.backlogs[p] = pending.advance(g.At, ends.Start, done, end)
-			lag += end - done
+			lag += size
 		}
 	}
 
@@ -270,7 +278,7 @@ func (b backlog) advance(at time.Time, start, done, end int64) backlog {
 	if done > b.done {
 		b.moved = at
 	}
-	if from := max(done, start); from > b.next || done < b.done { // the end of a backoff moves done back
+	if from := max(done, start); from > b.next || done < b.done {
 		b.next, b.confirmed = from, false
 	}
 	if end > b.ends.last() {
@@ -293,8 +301,8 @@ func (g *Group) report(firstRecord recordFinder) {
 
 	report := health.Group{
 		Name: g.Name, Type: g.Kind, Limit: progress.limit, Members: g.MemberCount(),
-		Committing: recent(progress.committed),
-		Abandoned:  g.At.Sub(cmp.Or(progress.active, progress.firstSeen)) >= abandonedAfter,
+		Committing: recent(progress.committed), Workload: g.Workload(AllTopics), Succeeding: recent(progress.succeeded),
+		Abandoned: g.At.Sub(cmp.Or(progress.active, progress.firstSeen)) >= abandonedAfter,
 	}
 	if g.Name == adminapi.TableGroup { // tables have findings of their own, and the offsets of a stopped one stay behind
 		report.Limit = -1
@@ -310,9 +318,15 @@ func (g *Group) report(firstRecord recordFinder) {
 	})
 
 	if len(report.Waits) > 0 {
+		subscribed := g.subscription()
+		for i, w := range report.Waits {
+			report.Waits[i].Unread = len(subscribed) > 0 && !subscribed[w.Topic]
+		}
+
 		report.Growth = progress.growth.last() - progress.growth[0].value
 		// The lag of the healthy partitions rises and falls, which must not pass for progress while the old records stay where they are.
-		report.CatchingUp = report.Growth < 0 && recent(progress.workedOff)
+		stuckJob := g.Kind == KindShare && report.Waits[0].Stopped > 0
+		report.CatchingUp = report.Growth < 0 && recent(progress.workedOff) && !stuckJob
 		for _, rebalance := range progress.rebalances {
 			if rebalance.at.After(report.Waits[0].Since) {
 				report.Rebalances++
@@ -361,6 +375,9 @@ func (g *Group) waitIn(p clusterinfo.TopicPartition, firstRecord recordFinder) (
 		Since: ends[0].at, Duration: g.At.Sub(ends[0].at), Unconfirmed: !pending.confirmed && len(pending.ends) == 1}
 	if pending.paced {
 		wait.Offset = wait.Committed
+	}
+	if queue := g.Commits[p].Queue; queue != nil {
+		wait.Job = queue.Oldest
 	}
 	if g.Kind != KindShare { // which advances automatically to the log start offset
 		wait.Deleted = max(0, pending.start-wait.Committed)

@@ -43,6 +43,7 @@ func (p *simulatedPartition) next(from int64) (int64, bool) {
 // simulation is a group that reads partition 0 of the topics a and b, with a clock that advances by seconds.
 type simulation struct {
 	name    string // of the group; g by default
+	kind    string
 	now     int
 	a, b    simulatedPartition
 	topicID byte
@@ -78,7 +79,7 @@ func (s *simulation) every(seconds int) bool { return s.now%seconds == 0 }
 // observe takes a sample in the way that Sampler.trackProgress does.
 func (s *simulation) observe(limit time.Duration) health.Group {
 	was := cmp.Or(s.group, &Group{})
-	g := &Group{Name: cmp.Or(s.name, "g"), State: "Empty", At: time.Unix(int64(1e9+s.now), 0),
+	g := &Group{Name: cmp.Or(s.name, "g"), Kind: s.kind, State: "Empty", At: time.Unix(int64(1e9+s.now), 0),
 		Commits:  map[clusterinfo.TopicPartition]Commit{},
 		Progress: was.Progress}
 	g.Progress.limit, g.Progress.firstSeen = limit, cmp.Or(was.Progress.firstSeen, g.At)
@@ -302,7 +303,29 @@ func TestEdgeCasesOfTheWait(t *testing.T) {
 			}
 			s.a.queue = &adminapi.QueueStatus{Paced: true, DueEnd: s.a.end(), InFlight: 1}
 		}},
-		"a long backoff": {step: func(s *simulation) {
+		"one of a queue's topics loses its workers": {want: names{late}, step: func(s *simulation) {
+			s.kind, s.a.unassigned = KindShare, true
+			s.write(&s.a, 1, 0)
+		}},
+		"a hot key falls behind": {want: names{late}, step: func(s *simulation) {
+			s.write(&s.a, 2, 0)
+			s.a.committed = int64(s.now)
+			s.a.queue = &adminapi.QueueStatus{Paced: true, DueEnd: s.a.end(), InFlight: 1, Blocked: s.a.end() - s.a.committed - 1}
+		}},
+		"a queue works off an old backlog": {want: names{health.GroupCatchingUp}, step: func(s *simulation) {
+			if s.now == 0 {
+				s.write(&s.a, hour, 0)
+			}
+			s.a.committed = int64(s.now)
+			s.a.queue = &adminapi.QueueStatus{Paced: true, DueEnd: hour, Blocked: hour - s.a.committed}
+		}},
+		"a queue's backlog shrinks behind a stuck job": {want: names{late}, step: func(s *simulation) {
+			if s.now == 0 {
+				s.write(&s.a, hour, 0)
+			}
+			s.a.queue = &adminapi.QueueStatus{Paced: true, DueEnd: hour, Retrying: 1, Ready: int64(hour - s.now)}
+		}},
+		"a long backoff": {want: names{late}, step: func(s *simulation) {
 			if s.now == 0 {
 				s.write(&s.a, 1, 0)
 			}

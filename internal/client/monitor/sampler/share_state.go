@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/monitor/healthcheck"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/health"
@@ -141,6 +142,16 @@ func (g *Group) Dropping(scope Scope) bool {
 	return false
 }
 
+// Failing reports whether the jobs of a share group keep failing in one of the selected topics.
+func (g *Group) Failing(scope Scope) bool {
+	for p, c := range g.Commits {
+		if c.Queue != nil && c.Queue.OnlyFails && scope.Has(p.Topic) {
+			return true
+		}
+	}
+	return g.Progress.Report.Restrict(scope.Has).Failing()
+}
+
 // DeadLetterTopic returns the topic to which the leaders write a share group's dead letters, or "" if none has reported one.
 func (g *Group) DeadLetterTopic() string {
 	for _, c := range g.Commits {
@@ -234,19 +245,41 @@ func (c Commit) completed() int64 {
 // is comparable only between commits that agree on it.
 func (c Commit) paced() bool { return c.Queue != nil && c.Queue.Paced }
 
-// progress returns the committed offset and the end offset of a backlog. Records that wait for a backoff, a delay, their key or their
-// dead letter are left out of their difference, because the members cannot have them.
-func (c Commit) progress(logEnd int64) (done, end int64) {
+// progress returns the offset of the oldest record of a backlog, its end offset and its size. A job is in it from when it is due until it
+// is complete, whether it is ready, running, blocked or retried.
+func (c Commit) progress(logEnd int64) (done, end, size int64) {
 	q := c.Queue
 	switch {
 	case c.ShareLag != nil && *c.ShareLag == 0:
-		return logEnd, logEnd
-	case !c.paced():
-		return c.Offset, logEnd
-	case q.WindowFull: // which is a finding of its own
-		return q.DueEnd, q.DueEnd
-	case q.Retrying+q.Delayed+q.Blocked+q.Archiving == 0: // the counts would hide a record that a member keeps while later ones complete
-		return c.Offset, q.DueEnd
+		return logEnd, logEnd, 0
+	case c.paced():
+		return c.Offset, q.DueEnd, q.Ready + q.InFlight + q.Retrying + q.Blocked + q.Archiving
+	case c.ShareLag != nil:
+		return c.Offset, logEnd, *c.ShareLag
 	}
-	return q.DueEnd - q.Ready - q.InFlight, q.DueEnd
+	return c.Offset, logEnd, max(logEnd-c.Offset, 0)
+}
+
+// Workload returns the sum over the selected topics of a share group, or nil unless all their leaders have reported it.
+func (g *Group) Workload(scope Scope) *health.Workload {
+	var sum *health.Workload
+	for p, c := range g.Commits {
+		if !scope.Has(p.Topic) {
+			continue
+		}
+		if c.Queue == nil || c.Queue.Workload == nil {
+			return nil
+		}
+		sum = new(jsontype.OrZero(sum).Add(*c.Queue.Workload))
+	}
+	if members := int64(g.MemberCount()); sum != nil && members >= 0 { // a member can hold jobs of several partitions
+		sum.Busy = min(sum.Busy, members)
+	}
+	return sum
+}
+
+// succeededSince reports whether a leader has counted a job's success since the commit before.
+func (c Commit) succeededSince(before Commit) bool {
+	accepted := func(c Commit) int64 { return jsontype.OrZero(jsontype.OrZero(c.Queue).Workload).Accepted }
+	return accepted(c) > 0 && accepted(c) != accepted(before)
 }

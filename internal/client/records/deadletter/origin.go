@@ -40,7 +40,7 @@ func frameworks() []framework {
 			reader: "original-consumer-group",
 			class:  "exception-cause-fqcn", message: "exception-message", trace: "exception-stacktrace", extraPrefix: "retry_topic-"},
 		{by: "share", prefix: "__dlq.errors.", topic: "topic", partition: "partition", offset: "offset", reader: "group",
-			message: "message", attempts: "delivery.count"},
+			class: "last.failure", message: "message", attempts: "delivery.count"},
 		{by: "streams", prefix: "__streams.errors.", topic: "topic", partition: "partition", offset: "offset",
 			class: "exception", message: "message", trace: "stacktrace"},
 		{by: "skip", prefix: skipPrefix, topic: "topic", partition: "partition", offset: "offset", reader: "group"},

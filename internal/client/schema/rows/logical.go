@@ -118,10 +118,14 @@ func (c Column[S]) Time(unit time.Duration) Column[S] {
 	})
 }
 
-// ParsedTimestamp converts a column of strings in the notation of RFC 3339.
+// ParsedTimestamp converts a column of strings in the notation of RFC 3339, or without seconds, as Java prints a full minute.
 func (c Column[S]) ParsedTimestamp() Column[S] {
 	return c.Convert(column.Type{Kind: column.TimestampTZ}, func(v column.Value) (column.Value, error) {
-		t, err := time.Parse(time.RFC3339, strings.ToUpper(string(v.Bytes)))
+		text := strings.ToUpper(string(v.Bytes))
+		t, err := time.Parse(time.RFC3339, text)
+		if err != nil {
+			t, err = time.Parse("2006-01-02T15:04Z07:00", text)
+		}
 		if err != nil {
 			return v, fmt.Errorf("%q is not a timestamp such as 2024-05-31T12:00:00Z", limit.Abbreviate(string(v.Bytes)))
 		}
