@@ -11,6 +11,9 @@ import (
 	"net/http"
 	"strconv"
 
+	jsonv2 "github.com/go-json-experiment/json"
+	jsonv1 "github.com/go-json-experiment/json/v1"
+
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/manage"
@@ -49,9 +52,18 @@ func (c *call) setIdentity(id identity) {
 	c.identity, c.Caller = id, manage.Caller{Name: id.name, Address: id.address, IP: id.ip}
 }
 
+// bodyOptions accept what encoding/json does, but in one pass over the text.
+var bodyOptions = jsonv2.JoinOptions(
+	jsonv1.DefaultOptionsV1(), jsonv1.ReportErrorsWithLegacySemantics(false), jsonv2.RejectUnknownMembers(true))
+
 // readBody decodes a JSON body. Unknown fields are errors, because they would otherwise be
 // ignored silently.
 func (c *call) readBody(into any) error {
+	if jsonv2.Unmarshal(c.body, into, bodyOptions) == nil {
+		return nil
+	}
+
+	// The API's error messages and field names are those of encoding/json, which is several times slower.
 	d := json.NewDecoder(bytes.NewReader(c.body))
 	d.DisallowUnknownFields()
 	if err := d.Decode(into); err != nil {

@@ -27,6 +27,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/service/console/view"
+	"github.com/brolga-io/brolga/internal/service/registry/subjectcheck"
 )
 
 // cluster is a sampled cluster plus the state that its requests share.
@@ -36,8 +37,7 @@ type cluster struct {
 	messageCounts    countCache
 	inspections      singleflight.Group // see recommendations
 	lastAlterAllowed atomic.Bool        // last result of requireAlter, used by requireLabControl
-	// lastStoredSubjects is the latest result of findStoredSubjects.
-	lastStoredSubjects atomic.Pointer[storedSubjects]
+	subjects         subjectcheck.Finder
 	// anonymous holds the views of unauthenticated users if the cluster has an authorizer but requires no login.
 	anonymous *userViews
 }

@@ -46,6 +46,7 @@ func (c *call) resend(in view.Resend) (records.Produced, error) {
 		return records.Produced{}, err
 	}
 
+	guard := c.newSubjectGuard(to.Name)
 	var batch []*kgo.Record
 	var options records.ProducerOptions // uses the first record's compression, because the topic may accept no other
 	for i, ref := range in.Messages {
@@ -61,6 +62,12 @@ func (c *call) resend(in view.Resend) (records.Produced, error) {
 		}
 		batch = append(batch, &kgo.Record{Topic: to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers,
 			Timestamp: c.server.now(), Partition: cluster.Records.ChoosePartition(to, in.Partition, r.Key)})
+		if to.Name == from.Name {
+			continue // it already has these bytes
+		}
+		if err := guard.checkCopy(batch[i]); err != nil {
+			return records.Produced{}, err
+		}
 	}
 
 	producer := cluster.rawProducer(to.Name, options.Compression)
@@ -120,6 +127,7 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 	pipeCanCopy := forward && in.Limit <= 0 && in.Cursor == "" && in.PerSecond == 0 && !in.AddOriginHeads
 	if pipeCanCopy {
 		producer := c.cluster.rawProducer(to.Name, "").AddIf(!in.KeepPartition, "--repartition").AddIf(!in.KeepTimestamp, "--new-timestamps")
+		producer.AddIf(in.AllowExpired, "--allow-expired")
 		end.Command = c.cluster.consumeCommand(plan.Topic.Name, in.MessageQuery).Add("--json").String() + " | " + producer.String()
 	}
 
@@ -174,23 +182,31 @@ type copyJob struct {
 	batch   []*kgo.Record
 	written jsontype.Int64
 	count   int
+	// refusedAt names the record that ended the copy, as a part of a sentence, or is "".
+	refusedAt string
 }
 
 // copyBatch is the number of records produced at a time.
 const copyBatch = 500
 
+// copyTimeout limits the wait for the acknowledgment of a batch.
+const copyTimeout = 30 * time.Second
+
 // run copies the records of a scan, and reports the progress.
 func (j *copyJob) run(scan *records.Scan) error {
-	client, err := records.NewProducerClient(j.c.cluster.ClientOptions, records.ProducerOptions{})
+	producer, err := j.c.cluster.Records.NewProducer(j.c, j.to.Name, records.StreamOptions{
+		Timeout: copyTimeout, AllowExpired: j.in.AllowExpired, Explain: func(err error) error { return err },
+	})
 	if err != nil {
 		return err
 	}
-	defer client.Close()
+	defer producer.Close()
 
 	scan.Report = func(p records.Progress) error {
 		return j.send(view.CopyEvent{Progress: &view.CopyProgress{Progress: p, Written: j.written}})
 	}
 
+	guard := j.c.newSubjectGuard(j.to.Name)
 	err = scan.Run(j.c, func(r *kgo.Record) error {
 		if j.in.Limit > 0 && j.count == j.in.Limit {
 			return records.ErrStopScan
@@ -199,20 +215,26 @@ func (j *copyJob) run(scan *records.Scan) error {
 			return nil
 		}
 
+		copied := j.record(r)
+		if err := cmp.Or(guard.checkCopy(copied), producer.Prepare(copied)); err != nil {
+			j.refusedAt = fmt.Sprintf(", at offset %d of partition %d", r.Offset, r.Partition)
+			return err
+		}
+
 		j.count++
-		j.batch = append(j.batch, j.record(r))
+		j.batch = append(j.batch, copied)
 		// With a rate limit, each record is produced on its own.
 		if j.limiter == nil && len(j.batch) < copyBatch {
 			return nil
 		}
-		return j.flush(client, scan)
+		return j.flush(producer, scan)
 	})
 
 	// The records that were read before a failure are still copied, so that the offset in the error is where to continue.
-	return cmp.Or(j.flush(client, scan), err, scan.CheckFinished())
+	return cmp.Or(j.flush(producer, scan), err, scan.CheckFinished())
 }
 
-// explainStop adds the number of copied records to the error that ended a copy.
+// explainStop adds to the error that ended a copy how far the copy got.
 func (j *copyJob) explainStop(err error) error {
 	f, ok := failure.Explain(err)
 	if !ok || j.written == 0 {
@@ -220,7 +242,8 @@ func (j *copyJob) explainStop(err error) error {
 	}
 
 	stopped := *f
-	stopped.Message = fmt.Sprintf("The copy stopped after %s. %s", wording.Count(int(j.written), "record"), f.Message)
+	stopped.Message = fmt.Sprintf("The copy stopped after %s%s. Running it again would repeat the records already copied. %s",
+		wording.Count(int(j.written), "record"), j.refusedAt, f.Message)
 	return &stopped
 }
 
@@ -247,16 +270,18 @@ func (j *copyJob) record(r *kgo.Record) *kgo.Record {
 }
 
 // flush produces the current batch, and then waits for the rate limit.
-func (j *copyJob) flush(client *kgo.Client, scan *records.Scan) error {
+func (j *copyJob) flush(producer *records.Producer, scan *records.Scan) error {
 	if len(j.batch) == 0 {
 		return nil
 	}
 
-	if err := client.ProduceSync(j.c, j.batch...).FirstErr(); err != nil {
-		j.batch = nil // the final flush must not produce it again
-		return records.ExplainProduceError(err)
+	failed, err := producer.Write(j.c, j.batch, &records.Produced{})
+	j.written += jsontype.Int64(len(j.batch) - len(failed))
+	if err != nil {
+		j.batch = nil    // the final flush must not produce it again
+		j.refusedAt = "" // an earlier record has failed
+		return err
 	}
-	j.written += jsontype.Int64(len(j.batch))
 
 	var wait time.Duration
 	if j.limiter != nil {

@@ -106,6 +106,8 @@ func (k *cluster) finding(finding health.Finding, bootstrap []string) manage.Fin
 	if page != "" {
 		addAffected(&result, "page", []string{page})
 	}
+	addAffected(&result, "letters", finding.Letters)
+	addAffected(&result, "jobs", heldUpQueues(finding))
 	var records []string
 	for _, r := range finding.Records {
 		records = append(records, fmt.Sprintf("%s/%d/%d", r.Topic, r.Partition, r.Offset))
@@ -119,6 +121,19 @@ func (k *cluster) finding(finding health.Finding, bootstrap []string) manage.Fin
 		addAffected(&result, "page", []string{"brokers"})
 	}
 	return result
+}
+
+// heldUpQueues returns the share groups whose jobs explain a finding.
+func heldUpQueues(finding health.Finding) (groups []string) {
+	if slices.Contains([]health.Name{health.QueueAttemptsUsed, health.QueueKeyBacklog, health.QueueWindowFull}, finding.Name) {
+		return finding.Groups
+	}
+	for _, wait := range finding.Waits {
+		if wait.Type == sampler.KindShare && !slices.Contains(groups, wait.Group) {
+			groups = append(groups, wait.Group)
+		}
+	}
+	return groups
 }
 
 // quotaQueries returns the distinct entities as URL queries, such as "client-id=&user=alice".

@@ -184,7 +184,8 @@ func TestProduceChecks(t *testing.T) {
 	one := int32(1)
 	at := jsontype.Int64(1234)
 	got := get[records.Produced](w, "POST", "topics/t/messages", view.Produce{
-		Acks: "leader", Messages: []view.NewMessage{{Partition: &one, Timestamp: &at, Headers: []view.NewHeader{{Name: "a", Value: nil}}}},
+		Acks: "leader", AllowExpired: true,
+		Messages: []view.NewMessage{{Partition: &one, Timestamp: &at, Headers: []view.NewHeader{{Name: "a", Value: nil}}}},
 	})
 	m := get[records.Message](w, "GET", "topics/t/messages/1/"+strconv.FormatInt(int64(got.Records[0].Offset), 10), nil)
 	if !m.Key.Null {
@@ -240,7 +241,7 @@ func TestResendAndCopy(t *testing.T) {
 	if sent.Written != 1 || sent.Records[0].Partition != records.PartitionOf([]byte("key-3"), 3) {
 		t.Errorf("sent %+v", sent)
 	}
-	in := view.CopyRange{To: "b", KeepTimestamp: true, AddOriginHeads: true}
+	in := view.CopyRange{To: "b", KeepTimestamp: true, AllowExpired: true, AddOriginHeads: true}
 	in.Position, in.Filter = records.PositionOldest, "value >= 50"
 	_, text := w.send("POST", "topics/a/messages/copy", in)
 	events := readLines[view.CopyEvent](t, text)

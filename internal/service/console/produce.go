@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -36,7 +37,7 @@ func (c *call) produce(in view.Produce) (records.Produced, error) {
 	if err != nil {
 		return records.Produced{}, err
 	}
-	encoder := c.newRecordEncoder(topic.Name, decoder.Schemas.ValueType)
+	encoder := &recordEncoder{c: c, cluster: cluster, named: decoder.Schemas.ValueType, guard: c.newSubjectGuard(topic.Name)}
 	batch, err := c.newRecords(cluster, topic, in, encoder)
 	if err != nil {
 		return records.Produced{}, err
@@ -65,7 +66,7 @@ func (c *call) produce(in view.Produce) (records.Produced, error) {
 	if err := cluster.Producers.Write(c, topic, batch, opts, &result); err != nil {
 		return records.Produced{}, err
 	}
-	cluster.Ends.PollNow()
+	cluster.Ends.PollSoon()
 	return result, nil
 }
 
@@ -87,12 +88,16 @@ func (c *call) newRecords(cluster *cluster, topic *clusterinfo.Topic, in view.Pr
 		return nil, failure.Invalid("", "The topic has no partitions yet. Try again in a moment.")
 	}
 
+	rules := sync.OnceValue(func() records.TopicRules { return cluster.Records.TopicRules(c, topic.Name, in.AllowExpired) })
 	batch := make([]*kgo.Record, 0, len(in.Messages)*copies)
 	total := int64(0)
 	for i, message := range in.Messages {
 		record, err := c.newRecord(cluster, topic, message)
 		if err == nil {
 			err = encoder.encode(message, record)
+		}
+		if err == nil && message.Timestamp != nil {
+			err = rules().CheckAge(record)
 		}
 		if err != nil {
 			var f *failure.Error

@@ -2,8 +2,6 @@ package console
 
 import (
 	"bytes"
-	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -26,55 +24,27 @@ type recordEncoder struct {
 	registry *registryAccess // nil until it is needed
 	encoders map[codec.RecordSchema]*codec.Encoder
 	named    *codec.Encoder // the type of the values that name no schema, or nil
-	// namedErr is set if the topic's schema has a rule, which may encrypt what named would write in clear text.
-	namedErr error
-	stored   storedSubjects
-}
-
-// newRecordEncoder returns the encoder for a request to a topic. named may be nil.
-func (c *call) newRecordEncoder(topic string, named *codec.Encoder) *recordEncoder {
-	e := &recordEncoder{c: c, cluster: c.cluster, named: named, stored: c.cluster.findStoredSubjects(c, topic)}
-	if named == nil {
-		return e
-	}
-
-	// A named type takes the place of the values' schema.
-	e.stored.hasValue = false
-	e.namedErr = cmp.Or(e.stored.valueRuleErr, c.valueRuleErr(topic))
-	return e
-}
-
-// valueRuleErr returns an error if the registry says that the schema of a topic's values has a rule that transforms records.
-func (c *call) valueRuleErr(topic string) error {
-	registry := c.cluster.Records.Registry
-	if registry == nil {
-		return nil
-	}
-
-	// Most topics with a named type have no subject, and must work without the registry.
-	ctx, cancel := context.WithTimeout(c, codec.PageWait)
-	defer cancel()
-	subject := registry.SubjectOf(topic, false)
-	encoder, err := registry.Encoder(ctx, codec.RecordSchema{Subject: subject}, subject)
-	if err == nil && c.cluster.checkSubject(c, subject) == nil {
-		return encoder.WriteErr()
-	}
-	return nil
+	guard    subjectGuard
 }
 
 // encode serializes the parts of record that have a schema or a named type. Parts that are kept from another record are not changed.
 func (e *recordEncoder) encode(message view.NewMessage, record *kgo.Record) error {
-	if err := e.stored.check(message, record); err != nil {
-		return err
-	}
-
 	for _, part := range []struct {
 		name   codec.PayloadPart
 		schema *codec.RecordSchema
 	}{{codec.PartKey, message.KeySchema}, {codec.PartValue, message.ValueSchema}} {
-		if part.schema == nil || keeps(message, part.name) {
+		hasNamedType := e.named != nil && part.name == codec.PartValue
+		if keeps(message, part.name) || (part.schema == nil && hasNamedType) {
 			continue
 		}
+		if part.schema == nil {
+			// Base64 applies to all parts, so it does not say that this one is serialized.
+			if err := e.guard.check(record, part.name, message.Encoding != records.EncodingBase64); err != nil {
+				return err
+			}
+			continue
+		}
+
 		encoder, err := e.encoder(*part.schema, record.Topic, part.name == codec.PartKey)
 		if err != nil {
 			return err
@@ -90,8 +60,14 @@ func (e *recordEncoder) encode(message view.NewMessage, record *kgo.Record) erro
 	if message.Encoding == records.EncodingBase64 && !json.Valid(record.Value) && e.named.Decode(record.Value).Problem == "" {
 		return nil // already serialized; base64 alone does not say so, because it applies to all parts
 	}
-	if e.namedErr != nil && record.Value != nil {
-		return codec.RefuseForRule(codec.PartValue, e.namedErr)
+
+	// A named type takes the place of the values' schema, unless that encrypts.
+	found, err := e.guard.subjects()
+	if err != nil {
+		return err
+	}
+	if err := found.Value.RuleErr(); err != nil && record.Value != nil {
+		return codec.RefuseForRule(codec.PartValue, err)
 	}
 	return e.named.Encode(record, false)
 }

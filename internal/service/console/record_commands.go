@@ -37,7 +37,7 @@ func produceCommand(cluster *cluster, topic string, in view.Produce, batch []*kg
 	if copies > 1 {
 		source += fmt.Sprintf(" | awk '{ for (i = 0; i < %d; i++) print }'", copies)
 	}
-	return source + " | " + cluster.rawProducer(topic, string(in.Compression)).String()
+	return source + " | " + cluster.rawProducer(topic, string(in.Compression)).AddIf(in.AllowExpired, "--allow-expired").String()
 }
 
 // rawProducer returns a command that writes the JSON records on its standard input without applying a schema.

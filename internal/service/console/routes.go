@@ -30,6 +30,7 @@ func table() []route {
 	t.deadLetters()
 	t.statistics()
 	t.groups()
+	t.jobs()
 	t.transactions()
 	t.quotas()
 	t.brokers()

@@ -3,110 +3,85 @@ package console
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"time"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
-	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/client/records/codec"
-	"github.com/brolga-io/brolga/internal/client/records/rangeread"
 	"github.com/brolga-io/brolga/internal/client/records/serde"
 	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
-	"github.com/brolga-io/brolga/internal/service/console/view"
-	"github.com/brolga-io/brolga/internal/service/registry/store"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
 )
 
-// storedSubjectsAge is how long a result stands if the registry writes nothing. The read may have been incomplete.
-const storedSubjectsAge = time.Minute
-
-// storedSubjects says which subjects a topic has in the records of a registry that the console does not know.
-type storedSubjects struct {
-	topic string
-	end   int64 // of the registry's topic
-	at    time.Time
-
-	hasKey, hasValue         bool
-	keyRuleErr, valueRuleErr error
+// subjectGuard refuses the keys and values that would bypass the schema of a topic.
+type subjectGuard struct {
+	hasRegistry bool
+	// subjects looks them up on first use, because most requests to a topic with a schema name that schema.
+	subjects func() (adminapi.TopicSubjects, error)
 }
 
-// findStoredSubjects looks for a topic's subjects in _schemas if the console has no registry for the cluster. It misses those that the
-// user may not read, or that it does not reach within codec.PageWait.
-func (k *cluster) findStoredSubjects(ctx context.Context, topic string) storedSubjects {
-	meta, err := k.Metadata(ctx)
-	if err != nil || k.Records.Registry != nil || meta.Topics[records.SchemasTopic] == nil {
-		return storedSubjects{}
+func (c *call) newSubjectGuard(topic string) subjectGuard {
+	return subjectGuard{
+		hasRegistry: c.cluster.Records.Registry != nil,
+		subjects:    sync.OnceValues(func() (adminapi.TopicSubjects, error) { return c.findSubjects(topic) }),
+	}
+}
+
+// findSubjects asks the brokers and the console's registry, which may store its schemas elsewhere. Most topics have no schema, and must
+// not wait longer than codec.PageWait for a registry or its topic.
+func (c *call) findSubjects(topic string) (adminapi.TopicSubjects, error) {
+	registry := c.cluster.Records.Registry
+	if registry == nil {
+		return c.cluster.subjects.Find(c, c.cluster.Client, topic, codec.PageWait)
 	}
 
-	// Most topics have no schema, and must not wait long for a registry's topic that is offline or throttled.
-	ctx, cancel := context.WithTimeout(ctx, codec.PageWait)
+	found, err := c.cluster.subjects.Find(c, c.cluster.Client, topic, 0)
+	ctx, cancel := context.WithTimeout(c, codec.PageWait)
 	defer cancel()
-	partition := clusterinfo.TopicPartition{Topic: records.SchemasTopic}
-	end := k.ListOffsets(ctx, 0, map[clusterinfo.TopicPartition]int64{partition: clusterinfo.AtEnd})[partition]
-
-	// The form sends dry runs as the user types.
-	if last := k.lastStoredSubjects.Load(); last != nil && last.topic == topic {
-		isCurrent := last.end == end.Offset && k.Now().Sub(last.at) < storedSubjectsAge
-		if isCurrent || end.Err != nil {
-			return *last
+	for _, part := range []*adminapi.Subject{&found.Key, &found.Value} {
+		subject := registry.SubjectOf(topic, part == &found.Key)
+		encoder, err := registry.Encoder(ctx, codec.RecordSchema{Subject: subject}, subject)
+		if err == nil && encoder.WriteErr() != nil && c.cluster.checkSubject(c, subject) == nil {
+			part.Refusal = encoder.WriteErr().Error()
 		}
 	}
-	if end.Err != nil {
-		return storedSubjects{}
-	}
-
-	subjects, reader := store.NewTopicSubjects(topic), k.Reader(meta.Topics[records.SchemasTopic], 1<<20)
-	for at := (rangeread.Position{End: end.Offset}); at.Offset < at.End; {
-		got := reader.Read(ctx, []rangeread.Position{at})[0]
-		if got.Next <= at.Offset {
-			break // what was read before the error still counts
-		}
-		for _, record := range got.Records {
-			subjects.Apply(record)
-		}
-		at.Offset = got.Next
-	}
-
-	found := storedSubjects{
-		topic: topic, end: end.Offset, at: k.Now(),
-		hasKey: subjects.Has(true), hasValue: subjects.Has(false), keyRuleErr: subjects.RuleErr(true), valueRuleErr: subjects.RuleErr(false),
-	}
-	// A browser cancels a dry run when the user types on, which must not hide the subjects from the next request.
-	if !errors.Is(ctx.Err(), context.Canceled) {
-		k.lastStoredSubjects.Store(&found)
-	}
-	return found
+	return found, err
 }
 
-// check refuses text for a part that has a subject, because the console cannot serialize it. Bytes and copied parts are accepted.
-func (s storedSubjects) check(message view.NewMessage, record *kgo.Record) error {
-	isTyped := func(part codec.PayloadPart) bool {
-		data := schemaclient.DataWithoutSubject(record, part == codec.PartKey)
-		if data.Bytes == nil || keeps(message, part) {
-			return false
-		}
-		// Base64 applies to all parts, so it does not say that this one is serialized.
-		return message.Encoding != records.EncodingBase64 || (data.Header == nil && serde.IsText(data.Bytes))
-	}
-
-	var part codec.PayloadPart
-	switch {
-	case s.hasKey && isTyped(codec.PartKey):
-		part = codec.PartKey
-	case s.hasValue && isTyped(codec.PartValue):
-		part = codec.PartValue
-	default:
+// check refuses a part that is about to be written as it is, unless it is null or already serialized. isTyped says that it is text,
+// whatever it looks like.
+func (g subjectGuard) check(record *kgo.Record, part codec.PayloadPart, isTyped bool) error {
+	isKey := part == codec.PartKey
+	data := schemaclient.DataWithoutSubject(record, isKey)
+	if _, _, hasID := schema.Unframe(data.Bytes, data.Header); data.Bytes == nil || (hasID && !isTyped) {
 		return nil
 	}
 
-	if err := cmp.Or(s.keyRuleErr, s.valueRuleErr); err != nil { // --raw would store in clear text what the rule encrypts
+	found, err := g.subjects()
+	if err != nil {
+		return err
+	}
+	if err := found.Part(isKey).RuleErr(); err != nil {
+		return codec.RefuseForRule(part, err)
+	}
+
+	// With a registry, the user has declined the schema. Binary data may be Protobuf without a schema ID.
+	isText := isTyped || serde.IsText(data.Bytes)
+	if g.hasRegistry || !isText || !found.Part(isKey).Exists {
+		return nil
+	}
+	if err := found.Part(!isKey).RuleErr(); err != nil { // --raw would store in clear text what the rule encrypts
 		return codec.RefuseForRule(part, err)
 	}
 	return failure.Invalid(string(part), fmt.Sprintf("The topic has a schema in the subject %s, but the console has no schema registry "+
 		"for this cluster. Add the registry to the cluster's settings, or write the text as it is with brolga produce --raw.",
-		schema.TopicSubject(record.Topic, part == codec.PartKey)))
+		schema.TopicSubject(record.Topic, isKey)))
+}
+
+// checkCopy checks a record that comes from another topic.
+func (g subjectGuard) checkCopy(record *kgo.Record) error {
+	return cmp.Or(g.check(record, codec.PartKey, false), g.check(record, codec.PartValue, false))
 }

@@ -147,3 +147,22 @@ func TestANamedTypeIsRefusedOnlyIfTheTopicsSchemaEncrypts(t *testing.T) {
 		}
 	})
 }
+
+func TestNeitherTheAPINorACopyBypassesASchemaThatEncrypts(t *testing.T) {
+	t.Parallel()
+	withRegistry, registry := newSchemaEnv(t)
+	rules := &sr.SchemaRuleSet{DomainRules: []sr.SchemaRule{{Name: "hide", Type: "ENCRYPT", Mode: sr.SchemaRuleModeWriteRead}}}
+	registry.SeedSchema("pay-value", 1, 3, sr.Schema{Schema: `"string"`, SchemaRuleSet: rules})
+	without := newEnvWithStoredSubjects(t)
+	without.storeVersion("pay-value", 1, storedEncryptRule)
+
+	for _, w := range []*testEnv{withStoredSubjects(withRegistry), without} {
+		typed := producing(view.NewMessage{Value: new("secret")})
+		get[records.Produced](w, "POST", "topics/plain/messages", typed)
+		w.rejected("POST", "topics/pay/messages", typed, 400, "INVALID_REQUEST")
+		w.rejected("POST", "topics/plain/messages/resend", view.Resend{Topic: "pay", Messages: []records.RecordRef{{}}}, 400, "INVALID_REQUEST")
+		if got := w.copyAll("plain", view.CopyRange{To: "pay"}); !strings.Contains(got, "ENCRYPT") {
+			t.Errorf("the copy was not refused: %s", got)
+		}
+	}
+}

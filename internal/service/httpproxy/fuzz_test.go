@@ -20,7 +20,10 @@ import (
 )
 
 func FuzzJSONValue(f *testing.F) {
-	for _, seed := range []string{`{"a b": [1, 2.50, "\" \\"], "c": null}`, `1 2`, `tr ue`, `"\u12"`, `[1,]`, "\"\n\"", `-`, `01`} {
+	for _, seed := range []string{
+		`{"a b": [1, 2.50, "\" \\"], "c": null}`, `1 2`, `tr ue`, `"\u12"`, `[1,]`, "\"\n\"", `-`, `01`,
+		"[\t\"\\\\\\\" \",\r\n\"\\ud83d é \", {\"\": 1, \"\": 2} ]",
+	} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {

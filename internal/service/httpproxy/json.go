@@ -12,6 +12,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+	"github.com/tidwall/pretty"
 
 	"github.com/brolga-io/brolga/internal/client/schema/jsontree"
 )
@@ -103,13 +104,8 @@ type jsonValue []byte
 // UnmarshalJSON implements json.Unmarshaler.
 func (v *jsonValue) UnmarshalJSON(text []byte) error {
 	*v = nil
-	if text[0] == 'n' { // null
-		return nil
-	}
-
-	*v = bytes.Clone(text)
-	if bytes.ContainsAny(text, " \t\r\n") {
-		return (*jsontext.Value)(v).Compact()
+	if text[0] != 'n' { // null
+		*v = pretty.Ugly(text) // unlike Compact, it does not validate the text again
 	}
 	return nil
 }

@@ -91,25 +91,22 @@ func (c *call) applyTopicSchema(data []byte, part string, result object) ([]byte
 
 	ref := schemaRef{topic: c.request.PathValue("topic"), key: part == "key"}
 	if c.session.registry == nil {
-		if checkTopicName(ref.topic) == nil {
-			return data, c.session.checkStoredSubject(ref.topic, part)
-		}
-		return data, nil
+		return data, c.session.checkStoredSubject(ref.topic, part)
 	}
 
 	enc, err := c.session.schemaEncoder(ref, "")
 	switch {
 	case errors.Is(err, errNoSubject):
 		return data, nil
-	case hasCode(err, codeTopicNotFound):
-		return nil, err
-	case err == nil:
-		result[part+"_schema_id"] = enc.id
-		enc.plain = true
-		data, err = enc.serialize(data)
-		if enc.schema.WriteErr != nil {
-			return nil, err // raw=true would store in clear text what a rule encrypts
-		}
+	case err != nil:
+		return nil, err // raw=true is not suggested, because the schema may encrypt
+	}
+
+	result[part+"_schema_id"] = enc.id
+	enc.plain = true
+	data, err = enc.serialize(data)
+	if enc.schema.WriteErr != nil {
+		return nil, err // raw=true would store in clear text what a rule encrypts
 	}
 
 	// raw=true applies to the whole record, so it is not suggested if that would also bypass the schema of the other part.

@@ -442,12 +442,18 @@ func TestNoAPISerializesWithASchemaThatEncrypts(t *testing.T) {
 		f.expect(42207, "POST /topics/t", `{"value_schema_id":1,"records":[{"value":"secret"}]}`, v2Avro),
 		f.expect(42207, "POST /topics/t", `{"value_schema":"\"string\"","records":[{"value":"secret"}]}`, v2Avro),
 		f.call("POST "+f.v3Path("t"), `{"value":{"data":"secret"}}`, v3),
+		f.expect(42207, "POST /topics/t", `{"records":[{"value":"secret"}]}`, v2JSON),
+		f.another(httpproxy.Timing{}, f.withoutRegistry).expect(42207, "POST /topics/t", `{"records":[{"value":"secret"}]}`, v2JSON),
+		f.call("POST "+f.v3Path("t"), `{"value":{"type":"JSON","data":"secret"}}`, v3),
+		f.call("POST "+f.v3Path("t"), `{"value":{"type":"STRING","data":"secret"}}`, v3),
 	} {
 		contains(t, r.text, "ENCRYPT")
 		equal(t, strings.Contains(r.text, "raw"), false)
 	}
 	equal(t, f.expect(200, "GET /topics/t/partitions/0/offsets", "").get("end_offset"), "0")
 	f.expect(200, "POST /topics/t/records?key=k&tombstone", "")
+	f.expect(200, "POST /topics/t", `{"records":[{"key":"k","value":null}]}`, v2JSON)
+	f.expect(200, "POST /topics/t", `{"records":[{"value":"AAAAAAEA"}]}`, "Content-Type: application/vnd.kafka.binary.v2+json")
 }
 
 // withoutRegistry gives anonymous callers only a Kafka client.
@@ -471,5 +477,5 @@ func TestAProxyWithoutARegistryDoesNotBypassTheTopicsSchema(t *testing.T) {
 	blind.expect(200, "POST /topics/plain/records", "4")
 
 	f.inject(embedded.Fault{API: "Fetch", Error: "TOPIC_AUTHORIZATION_FAILED"})
-	f.another(httpproxy.Timing{}, f.withoutRegistry).expect(200, "POST /topics/t/records", "5")
+	f.another(httpproxy.Timing{}, f.withoutRegistry).expect(42207, "POST /topics/t/records", "5")
 }

@@ -141,7 +141,14 @@ func (c *call) produceV2() (_ any, err error) {
 		return nil, err
 	}
 
-	failed, err := c.produce(c.request.PathValue("topic"), req.records)
+	topic := c.request.PathValue("topic")
+	for _, r := range req.records {
+		if err := cmp.Or(c.session.refuseClearText(topic, keys, r.Key), c.session.refuseClearText(topic, values, r.Value)); err != nil {
+			return nil, err
+		}
+	}
+
+	failed, err := c.produce(topic, req.records)
 	if err != nil {
 		return nil, err
 	}

@@ -281,6 +281,9 @@ func (u *upload) parse(text []byte) v3Record {
 	if r.err == nil && r.Partition != anyPartition { // so that a wrong one does not fail the other records
 		_, r.err = u.session.topicWith(u.topic, r.Partition)
 	}
+	if r.err == nil {
+		r.err = cmp.Or(u.session.refuseClearText(u.topic, r.keys, r.Key), u.session.refuseClearText(u.topic, r.values, r.Value))
+	}
 	return r
 }
 

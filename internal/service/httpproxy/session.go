@@ -13,6 +13,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/service/registry/subjectcheck"
 )
 
 const clientID = "brolga-http-proxy"
@@ -36,7 +38,8 @@ type session struct {
 	cluster  cache[struct{}, clusterInfo]
 	topics   cache[string, *topic]
 	schemas  cache[schemaRef, registered]
-	stored   cache[string, storedSubjects] // by topic; used only without a registry
+	stored   cache[string, adminapi.TopicSubjects] // by topic
+	finder   subjectcheck.Finder
 	// committed and uncommitted watch the ends of partitions at each isolation level.
 	committed, uncommitted watcher
 	releaseSlot            func()
@@ -122,7 +125,7 @@ func (ss *session) connect() (err error) {
 		ss.decoding = codec.FromClient(ss.server.ctx, ss.registry, time.Now)
 	}
 
-	ss.client, err = ss.server.newClient(ss.caller)
+	ss.client, err = ss.server.newClient(ss.caller, adminapi.ClientOptions()...)
 	return err
 }
 

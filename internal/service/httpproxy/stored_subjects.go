@@ -4,53 +4,57 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/service/registry/store"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/service/registry/subjectcheck"
 )
 
-// storedSubjectsAge is long because each lookup reads all of the registry's records.
+// storedSubjectsAge is long because, on Apache Kafka, each lookup reads all of the registry's records.
 const storedSubjectsAge = time.Minute
+
+// storedSubjects returns the subjects that the cluster stores for a topic. Only a proxy without a registry reads that registry's records.
+func (ss *session) storedSubjects(topic string) (adminapi.TopicSubjects, error) {
+	if checkTopicName(topic) != nil {
+		return adminapi.TopicSubjects{}, nil // producing reports it
+	}
+
+	stored, err := ss.stored.get(topic, storedSubjectsAge, func() (adminapi.TopicSubjects, error) {
+		readTime := requestTimeout
+		if ss.registry != nil {
+			readTime = 0
+		}
+		ctx, cancel := ss.server.requestContext()
+		defer cancel()
+		return ss.finder.Find(ctx, ss.client, topic, readTime)
+	})
+	if err != nil {
+		return stored, fail(codeRetriable, "%s", subjectcheck.ErrUnavailable.Message)
+	}
+	return stored, nil
+}
+
+// refuseClearText fails if e has written data as text where the topic's schema has a rule, which may encrypt it. Binary data passes,
+// because the caller may have run the rule. e may be nil if data is.
+func (ss *session) refuseClearText(topic string, e *encoder, data []byte) error {
+	if data == nil || (e.format != formatJSON && e.format != formatString) {
+		return nil
+	}
+
+	stored, err := ss.storedSubjects(topic)
+	if refusal := stored.Part(e.key).Refusal; refusal != "" {
+		return fail(codeSerialization, "The record cannot be written as text: %s.", refusal)
+	}
+	return err
+}
 
 // checkStoredSubject fails if the cluster stores a subject for the keys or the values of a topic, although the proxy has no registry.
 func (ss *session) checkStoredSubject(topic, part string) error {
-	stored, _ := ss.stored.get(topic, storedSubjectsAge, func() (storedSubjects, error) { return ss.readSubjects(topic), nil })
-	if !stored.has[part] {
-		return nil
+	stored, err := ss.storedSubjects(topic)
+	if err != nil || !stored.Part(part == "key").Exists {
+		return err
 	}
-	if stored.ruleErr != nil { // raw=true would store in clear text what the rule encrypts
-		return fail(codeSerialization, "The record cannot be serialized: %v.", stored.ruleErr)
+
+	if refusal := cmp.Or(stored.Key.Refusal, stored.Value.Refusal); refusal != "" { // raw=true would store in clear text what a rule encrypts
+		return fail(codeSerialization, "The record cannot be serialized: %s.", refusal)
 	}
 	return fail(codeSerialization, "The topic has a schema for its %ss. %v To write the record as it is, add raw=true.", part, errNoRegistry)
-}
-
-// storedSubjects says which subjects a topic has.
-type storedSubjects struct {
-	has     map[string]bool // by part
-	ruleErr error
-}
-
-// readSubjects reads the registry's records until their end or an error. A caller who may not read them sees no subjects.
-func (ss *session) readSubjects(topic string) storedSubjects {
-	meta, err := ss.topic(records.SchemasTopic, metadataAge)
-	if err != nil {
-		return storedSubjects{}
-	}
-
-	ctx, cancel := ss.server.requestContext()
-	defer cancel()
-	subjects := store.NewTopicSubjects(topic)
-	for at := (cursor{epoch: noEpoch}); ctx.Err() == nil; {
-		got, err := ss.fetch(ctx, meta, []cursor{at}, false, ss.server.newRoom())
-		if err != nil || got[0].next.offset <= at.offset {
-			break
-		}
-		for _, record := range got[0].records {
-			subjects.Apply(record)
-		}
-		at = got[0].next
-	}
-	return storedSubjects{
-		has:     map[string]bool{"key": subjects.Has(true), "value": subjects.Has(false)},
-		ruleErr: cmp.Or(subjects.RuleErr(true), subjects.RuleErr(false)),
-	}
 }

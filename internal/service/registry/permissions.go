@@ -68,7 +68,7 @@ func (c *call) withPermissions(rt *route, handle func() (any, error)) (any, erro
 		// Most requests need only the subject in their path, so the first query includes it. canSee is called, here and below, for its
 		// effect on c.undecided. Under /schemas, the parameter is an ID or a GUID instead.
 		if len(c.params) > 0 && rt.path[0] != "schemas" {
-			c.canSee(c.resolveAlias(store.Qualify(c.context, c.params[0])))
+			c.canSee(c.store.ResolveAlias(store.Qualify(c.context, c.params[0])))
 		}
 		if err := c.fetchPermissions(); err != nil {
 			c.undecided = nil

@@ -46,7 +46,7 @@ func (c *call) schemaRequest() (*schemaRequest, error) {
 	}
 
 	req.Type, req.Metadata = cmp.Or(req.Type, schema.Avro), req.Metadata.Merge(nil) // Merge sorts the sets
-	config := c.effectiveConfig(c.resolveAlias(store.Qualify(c.context, c.params[0])))
+	config := c.effectiveConfig(c.store.ResolveAlias(store.Qualify(c.context, c.params[0])))
 	return req, completeRuleSet(req.RuleSet, !isOff(config.ValidateRules))
 }
 

@@ -120,7 +120,7 @@ func (c *call) versionsOfID() ([]*store.Version, error) {
 		return nil, statusError(http.StatusNotFound)
 	}
 
-	subject := c.resolveAlias(store.Qualify(c.context, c.query.Get("subject")))
+	subject := c.store.ResolveAlias(store.Qualify(c.context, c.query.Get("subject")))
 	context, name := store.Split(subject)
 	versions := c.store.ByID(context, int32(id))
 	if name != "" {

@@ -11,7 +11,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/netip"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -20,7 +19,9 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/fair"
 	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/schema"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/metrics"
 	"github.com/brolga-io/brolga/internal/service/registry/store"
@@ -60,6 +61,8 @@ type Options struct {
 	ValidateFields, ValidateNewSchemas *bool
 	// FixedModes rejects changes of modes.
 	FixedModes bool
+	// Passive is topiclog.Options.Passive.
+	Passive bool
 
 	// Locked, if not empty, rejects all requests on the listener with this explanation.
 	Locked string
@@ -133,7 +136,7 @@ func New(opts Options) (*Server, error) {
 		opts.Log.Warn("The schema registry skipped a record that it cannot decode", "topic", opts.Topic, "offset", offset, "err", err)
 	}
 	s.log = topiclog.New(topiclog.Options{
-		Topic: opts.Topic, Client: opts.Client, ReplicationFactor: opts.ReplicationFactor, Now: opts.Now, Log: opts.Log,
+		Topic: opts.Topic, Client: opts.Client, ReplicationFactor: opts.ReplicationFactor, Now: opts.Now, Log: opts.Log, Passive: opts.Passive,
 	}, s.store)
 
 	s.ctx, s.stop = context.WithCancel(context.Background())
@@ -162,9 +165,11 @@ func (s *Server) Listen(address web.Address) (string, error) {
 	return listener.Address().String(), nil
 }
 
-// Preload reads the topic in the background, instead of at the first request.
-func (s *Server) Preload() {
+// Preload reads the topic in the background, instead of at the first request. It begins when wait returns, which wait must do if
+// its context ends.
+func (s *Server) Preload(wait func(context.Context)) {
 	s.running.Go(func() {
+		wait(s.ctx)
 		for s.ctx.Err() == nil {
 			ctx, cancel := context.WithTimeout(s.ctx, requestTimeout)
 			err := s.log.CatchUp(ctx)
@@ -199,20 +204,17 @@ func (s *Server) Counts() metrics.SchemaRegistryCounts {
 // Generation changes whenever a version is deleted, so that callers can cache positive results of Lookup.
 func (s *Server) Generation() uint64 { return s.store.Generation() }
 
-// HasSubjects catches up with the topic of the schemas, and reports whether the default context has a subject for the keys or the
-// values of a topic. While the topic of the schemas is unavailable, it uses those that it has loaded. It performs no authorization.
-func (s *Server) HasSubjects(ctx context.Context, topic string) (bool, error) {
-	if err := s.log.CatchUp(ctx); err != nil && !s.log.Loaded() {
-		return false, err
+// TopicSubjects catches up with the topic of the schemas, and describes the subjects of a topic in the default context. While the topic of
+// the schemas is unavailable, it uses those that it has loaded, and fails if it has never loaded them. It performs no authorization.
+func (s *Server) TopicSubjects(ctx context.Context, topic string) (adminapi.TopicSubjects, error) {
+	err := s.log.CatchUp(ctx)
+	switch {
+	case s.log.Loaded():
+		return s.store.TopicSubjects(topic), nil
+	case failure.Denied(err): // waiting would not help, and clients may have the access that this node lacks
+		return adminapi.TopicSubjects{Subjects: adminapi.UnknownSubjects}, nil
 	}
-
-	live := func(v *store.Version) bool { return !v.Deleted }
-	for _, key := range []bool{false, true} {
-		if slices.ContainsFunc(s.store.Versions(s.resolveAlias(schema.TopicSubject(topic, key))), live) {
-			return true, nil
-		}
-	}
-	return false, nil
+	return adminapi.TopicSubjects{}, cmp.Or(err, errors.New("the schemas are being read again"))
 }
 
 // Lookup returns the schema with an ID or GUID in the default context if it is registered, and not deleted, under the
@@ -260,7 +262,7 @@ func (s *Server) lookup(ctx context.Context, id schema.ID, subject func(*schema.
 			return nil, err
 		}
 
-		wanted := s.resolveAlias(subject(parsed))
+		wanted := s.store.ResolveAlias(subject(parsed))
 		for _, v := range versions {
 			if v.Subject == wanted && !v.Deleted {
 				return parsed, nil

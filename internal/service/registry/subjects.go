@@ -17,21 +17,10 @@ import (
 // latest is the version number that stands for the highest version that is not deleted.
 const latest = -1
 
-// resolveAlias returns the subject that a subject is an alias for, or the subject itself. Aliases are not transitive.
-func (s *Server) resolveAlias(subject string) string {
-	if subject == "" {
-		return ""
-	}
-	if config, _ := s.store.Config(subject); config.Alias != "" {
-		return store.Qualify(store.ContextOf(subject), config.Alias)
-	}
-	return subject
-}
-
 // subject returns the subject in the path, after resolving an alias, if the user may perform op on it.
 func (c *call) subject(op auth.Operation) (string, error) {
 	requested := store.Qualify(c.context, c.params[0])
-	subject := c.resolveAlias(requested)
+	subject := c.store.ResolveAlias(requested)
 	if _, name := store.Split(subject); name == "" {
 		return "", invalidSubject(requested)
 	}

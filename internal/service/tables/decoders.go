@@ -57,7 +57,8 @@ type lookup struct {
 // decoder decodes the records of a schema, or of one message in it.
 type decoder struct {
 	*column.Decoder
-	label   string // names the schema in errors
+	id      *schema.ID // nil for Kafka Connect's envelope
+	label   string     // names the schema in errors
 	message []int
 	err     error // why there is no Decoder
 
@@ -180,7 +181,7 @@ func (ds *decoders) decoderOf(cached *lookup, id schema.ID, message []int) *deco
 		cached.decoders, cached.bytes = nil, 0
 	}
 
-	d := &decoder{label: "schema " + id.String(), message: message}
+	d := &decoder{id: new(id), label: "schema " + id.String(), message: message}
 	d.Decoder, d.err = cached.schema.Rows(message)
 	cached.decoders = append(cached.decoders, d)
 	cached.bytes += d.size()

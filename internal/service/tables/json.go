@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -21,7 +22,7 @@ type inferredColumns struct {
 }
 
 // addJSON appends the row of a value without a schema ID that starts like a JSON object.
-func (r *rows) addJSON(record entry) error {
+func (r *rows) addJSON(ctx context.Context, record entry) error {
 	object, err := jsonrows.Object(nil), jsonrows.ErrNotObject
 	if !r.rawJSON {
 		r.progress.JSONColumns = r.progress.JSONColumns || isText(record.Value)
@@ -47,7 +48,7 @@ func (r *rows) addJSON(record entry) error {
 	case err != nil:
 		return r.addRaw(record, err)
 	case dec != nil:
-		return r.addDecoded(record, dec, payload)
+		return r.addDecoded(ctx, record, dec, payload)
 	case r.inferred == nil:
 		r.startInference(maxInferredColumns - r.progress.InferredColumns)
 	}

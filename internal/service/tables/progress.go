@@ -49,6 +49,8 @@ type progress struct {
 	InferredColumns int   `json:"inferredColumns,omitempty"`
 	OverflowRows    int64 `json:"overflowRows,omitempty"`
 	RawJSONRows     int64 `json:"rawJsonRows,omitempty"`
+	// OpenSiblings has the IDs of the columns with a suffix that no record with a schema ID has used as a sibling yet.
+	OpenSiblings []int `json:"openSiblings,omitempty"`
 }
 
 // position is the next offset to copy, and the leader epoch of the batch before it.

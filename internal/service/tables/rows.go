@@ -118,9 +118,9 @@ func (r *rows) add(ctx context.Context, record *kgo.Record, unreadable error) er
 	case failed:
 		return err
 	case dec != nil:
-		return r.addDecoded(e, dec, payload)
+		return r.addDecoded(ctx, e, dec, payload)
 	case err == nil && jsonrows.StartsObject(record.Value):
-		return r.addJSON(e)
+		return r.addJSON(ctx, e)
 	case err == nil && !r.rawJSON && jsonrows.IsNull(record.Value):
 		e.tombstone = true
 	}
@@ -128,7 +128,7 @@ func (r *rows) add(ctx context.Context, record *kgo.Record, unreadable error) er
 }
 
 // addDecoded appends the row of a value that has a schema.
-func (r *rows) addDecoded(record entry, dec *decoder, payload []byte) error {
+func (r *rows) addDecoded(ctx context.Context, record entry, dec *decoder, payload []byte) error {
 	// The key and the headers are in memory at the same time as the decoded value.
 	dec.MaxMemory = r.limits.decoding - int64(len(record.Key)+len(record.key.text))
 	for _, h := range record.Headers {
@@ -140,6 +140,11 @@ func (r *rows) addDecoded(record entry, dec *decoder, payload []byte) error {
 	if err == nil && binding == nil { // only now, so that bytes that merely resemble a schema ID add no columns
 		if dec.unbound == nil {
 			schema, binding, dec.unbound = r.bind(dec.Fields)
+		}
+		if dec.unbound == nil && dec.id != nil {
+			if err := r.renameSplits(ctx, &schema, dec, row.Type); err != nil {
+				return err
+			}
 		}
 		err = dec.unbound
 	}
@@ -155,8 +160,11 @@ func (r *rows) addDecoded(record entry, dec *decoder, payload []byte) error {
 	if errors.Is(err, datafile.ErrRowTooLarge) {
 		return r.addRaw(record, err)
 	}
-	if err == nil {
+	if err == nil && dec.binding == nil {
 		dec.binding = binding
+		if dec.id != nil {
+			r.progress.OpenSiblings = slices.DeleteFunc(r.progress.OpenSiblings, func(id int) bool { return schema.Split[id] != 0 })
+		}
 	}
 	return err
 }
@@ -235,6 +243,7 @@ func (r *rows) appendBuffer(schema iceberg.Schema, binding iceberg.Binding) erro
 		if r.fixed {
 			return errRoundFull
 		}
+		r.progress.OpenSiblings = append(r.progress.OpenSiblings, schema.Suffixed...)
 		r.schema = schema
 		r.schema.ID = r.table.NextSchemaID()
 	}

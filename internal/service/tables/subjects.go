@@ -35,7 +35,7 @@ type subjects struct {
 	*schemaclient.Client
 	access subjectAccess
 	own    string   // the topic's subject for values, or for keys
-	listed []string // patterns for config.MatchesTopic, if access is listedSubjects
+	listed []string // patterns for config.MatchesTopic, in the order of preference
 	shared bool     // tables.shared.subjects is set
 	// allowAliases lets a reference lead through an alias. That is unsafe on a secured cluster, because the owner of a referenced
 	// subject can turn it into an alias after the registry has authorized the reference.
@@ -63,6 +63,7 @@ func (w *Writer) subjectsOf(ctx context.Context, topic string, forKeys bool) (su
 		s.listed = append([]string{s.own, schema.TopicSubject(topic, true)}, w.o.SharedSubjects...)
 	} else {
 		s.access = allSubjects
+		s.listed = []string{s.own, "*"}
 	}
 	return s, nil
 }
@@ -78,7 +79,7 @@ func (s *subjects) definition(ctx context.Context, id schema.ID) (schemaclient.D
 	return schemaclient.Definition{}, errNoRegistry
 }
 
-// listedDefinition is definition for listedSubjects.
+// listedDefinition is definition for listedSubjects. The result names the first of the listed subjects that has the schema.
 func (s *subjects) listedDefinition(ctx context.Context, id schema.ID) (found schemaclient.Definition, err error) {
 	if !id.IsGUID() {
 		found, err = s.listedDefinitionIn(ctx, id, s.own)
@@ -113,13 +114,15 @@ func (s *subjects) listedDefinitionIn(ctx context.Context, id schema.ID, scope s
 		return found, err
 	}
 
-	for _, use := range uses {
-		if config.MatchesTopic(s.listed, use.Subject) {
-			// Each context has its own IDs. Asking by subject could select another than the one that was checked, through an alias.
-			prefix, _ := schemaclient.SplitContext(use.Subject)
-			err = s.Do(sr.WithParams(ctx, sr.Subject(prefix)), http.MethodGet, path, nil, &found)
-			found.ID, found.Subject = id.Number, use.Subject
-			return found, err
+	for _, pattern := range s.listed {
+		for _, use := range uses {
+			if config.MatchesTopic([]string{pattern}, use.Subject) {
+				// Each context has its own IDs. Asking by subject could select another than the one that was checked, through an alias.
+				prefix, _ := schemaclient.SplitContext(use.Subject)
+				err = s.Do(sr.WithParams(ctx, sr.Subject(prefix)), http.MethodGet, path, nil, &found)
+				found.ID, found.Subject = id.Number, use.Subject
+				return found, err
+			}
 		}
 	}
 	return found, errForeignSchema

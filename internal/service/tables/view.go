@@ -260,7 +260,7 @@ type joiner struct {
 	omitted    bool // a column was left out because of its name
 }
 
-// members returns the columns of a struct, and whether they need any join. A joined column has the name of its first part.
+// members returns the columns of a struct, and whether they need any join.
 func (j *joiner) members(parent scope, columns []iceberg.Field) (all []output, changed bool) {
 	for _, parts := range groupByField(columns) {
 		if slices.ContainsFunc(parts, func(c iceberg.Field) bool { return !j.canQuote(c.Name) }) {
@@ -268,9 +268,9 @@ func (j *joiner) members(parent scope, columns []iceberg.Field) (all []output, c
 			continue
 		}
 
-		j.noteTakenName(parent, parts[0], columns)
+		name := j.nameOf(parent, parts, columns)
 		if sql := j.join(parent, parts); sql != "" {
-			all = append(all, output{parts[0].Name, sql})
+			all = append(all, output{name, sql})
 			changed = true
 			continue
 		}
@@ -284,21 +284,28 @@ func (j *joiner) members(parent scope, columns []iceberg.Field) (all []output, c
 	return all, changed
 }
 
-// noteTakenName adds a warning if a field's first column has a suffix, because a query for the field's name then reads something else.
-func (j *joiner) noteTakenName(s scope, first iceberg.Field, columns []iceberg.Field) {
+// nameOf returns the name for the join of a field's columns. It adds a warning if the first has a suffix, because a query for the
+// field's name then fails, or reads something else.
+func (j *joiner) nameOf(s scope, parts, columns []iceberg.Field) string {
+	first := parts[0]
 	field, _ := first.Origin()
 	preferred := iceberg.PreferredName(field)
 	if !strings.HasPrefix(first.Name, preferred+"_") {
-		return
+		return first.Name
 	}
 
 	reason := "reserved"
 	if i := iceberg.IndexOfName(columns, preferred); i >= 0 {
 		other, _ := columns[i].Origin()
 		reason = fmt.Sprintf("taken: the field %q is in the column %s", other, s.path+columns[i].Name)
+	} else if len(parts) > 1 && !strings.HasPrefix(strings.ToLower(field), "kafka_") { // Kafka's own are not among the columns
+		j.takenNames = append(j.takenNames, "The table itself has no column "+s.path+preferred+
+			", because the field changed its type, and a query of one of its columns would miss rows.")
+		return preferred
 	}
 	j.takenNames = append(j.takenNames,
 		fmt.Sprintf("The field %q is in the column %s, because its name is %s.", field, s.path+first.Name, reason))
+	return first.Name
 }
 
 // groupByField groups the columns that hold the same field, in the order of their first appearance.

@@ -13,6 +13,7 @@ type Produce struct {
 	Compression  records.Compression `json:"compression,omitempty" doc:"Default: none."`
 	Acks         Acks                `json:"acks,omitempty" doc:"Default: all."`
 	Copies       int                 `json:"copies,omitempty" doc:"Number of times to produce each record. Default: 1."`
+	AllowExpired bool                `json:"allowExpired,omitempty" doc:"Write records whose timestamps are already past the retention of the topic."`
 	ValueMessage string              `json:"valueMessage,omitempty" doc:"Values without valueSchema are JSON, and are serialized as this Protobuf message without a schema ID. Default: the type that is configured for the topic, if any."`
 	ProtoSubject string              `json:"protoSubject,omitempty" doc:"The subject whose latest version defines valueMessage."`
 }
@@ -60,6 +61,7 @@ type CopyRange struct {
 	To             string `json:"to" doc:"Destination topic, which must exist."`
 	KeepPartition  bool   `json:"keepPartition,omitempty" doc:"Write to the same partition instead of the one for the key."`
 	KeepTimestamp  bool   `json:"keepTimestamp,omitempty"`
+	AllowExpired   bool   `json:"allowExpired,omitempty" doc:"Write records whose timestamps are already past the retention of the topic."`
 	PerSecond      int    `json:"perSecond,omitempty" doc:"Maximum records per second; 0 for unlimited."`
 	AddOriginHeads bool   `json:"addOriginHeaders,omitempty" doc:"Add headers with the source topic, partition and offset."`
 }

@@ -1,47 +1,51 @@
 package store
 
 import (
-	"bytes"
 	"cmp"
 	"slices"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
 )
 
-// TopicSubjects finds the subjects of one topic in a registry's records, for a producer that cannot ask the registry.
-type TopicSubjects struct {
-	topic string
-	store *Store
-}
-
-// NewTopicSubjects returns a TopicSubjects that has seen no records.
-func NewTopicSubjects(topic string) TopicSubjects { return TopicSubjects{topic, New()} }
-
-// Apply takes the next record. It retains only those whose key has the topic's name, and those with rules or references, which
-// checkRules may have to follow.
-func (t TopicSubjects) Apply(record *kgo.Record) {
-	mayLeadToRule := bytes.Contains(record.Value, []byte(`"ruleSet":{`)) || bytes.Contains(record.Value, []byte(`"references":[{`))
-	if mayLeadToRule || bytes.Contains(record.Key, []byte(t.topic+"-")) {
-		t.store.Apply([]*kgo.Record{record})
+// ResolveAlias returns the subject that a subject is an alias for, or the subject itself. Aliases are not transitive.
+func (s *Store) ResolveAlias(subject string) string {
+	if config, _ := s.Config(subject); subject != "" && config.Alias != "" {
+		return Qualify(ContextOf(subject), config.Alias)
 	}
+	return subject
 }
 
-// RuleErr returns an error if the latest version of the subject of the keys or the values, or a version that it references, has a rule
-// that transforms records.
-func (t TopicSubjects) RuleErr(key bool) error {
-	for _, v := range slices.Backward(t.store.Versions(schema.TopicSubject(t.topic, key))) {
-		if !v.Deleted {
-			return t.checkRules(v, map[*Version]bool{})
+// TopicSubjects describes the subjects for the keys and the values of a topic.
+func (s *Store) TopicSubjects(topic string) adminapi.TopicSubjects {
+	found := adminapi.TopicSubjects{
+		Subjects: adminapi.NoSubjects, Key: s.describe(schema.TopicSubject(topic, true)), Value: s.describe(schema.TopicSubject(topic, false)),
+	}
+	if found.Exist() {
+		found.Subjects = adminapi.SomeSubjects
+	}
+	return found
+}
+
+// describe looks at the latest version that is not deleted. An alias counts as a subject even if its target has no version, because the
+// store may have been given only some of the records.
+func (s *Store) describe(subject string) adminapi.Subject {
+	target := s.ResolveAlias(subject)
+	for _, v := range slices.Backward(s.Versions(target)) {
+		if v.Deleted {
+			continue
 		}
+		if err := s.checkRules(v, map[*Version]bool{}); err != nil {
+			return adminapi.Subject{Exists: true, Refusal: err.Error()}
+		}
+		return adminapi.Subject{Exists: true}
 	}
-	return nil
+	return adminapi.Subject{Exists: target != subject}
 }
 
 // checkRules checks v, which may be nil, and what it references. Stored references can form a cycle, so it skips those that it has seen.
-func (t TopicSubjects) checkRules(v *Version, seen map[*Version]bool) error {
+func (s *Store) checkRules(v *Version, seen map[*Version]bool) error {
 	if v == nil || seen[v] {
 		return nil
 	}
@@ -49,14 +53,7 @@ func (t TopicSubjects) checkRules(v *Version, seen map[*Version]bool) error {
 	seen[v] = true
 	err := schemaclient.Definition{RuleSet: []byte(v.ruleSet)}.CheckRules()
 	for _, reference := range v.References {
-		err = cmp.Or(err, t.checkRules(t.store.Version(reference.Subject, reference.Version), seen))
+		err = cmp.Or(err, s.checkRules(s.Version(Qualify(ContextOf(v.Subject), reference.Subject), reference.Version), seen))
 	}
 	return err
-}
-
-// Has reports whether the subject of the keys or the values is an alias, or has a version that is not deleted.
-func (t TopicSubjects) Has(key bool) bool {
-	subject := schema.TopicSubject(t.topic, key)
-	config, _ := t.store.Config(subject)
-	return config.Alias != "" || slices.ContainsFunc(t.store.Versions(subject), func(v *Version) bool { return !v.Deleted })
 }

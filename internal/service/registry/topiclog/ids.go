@@ -151,7 +151,7 @@ func (l *Log) keepCheckpoint() {
 // checkpoint reserves the IDs that were written since the last checkpoint, because another registry does not.
 // It then reports the extent of the log, by which the controller detects a later loss.
 func (l *Log) checkpoint(ctx context.Context, state *view, acceptLoss bool) error {
-	if !state.cluster.Reserves || !state.exists {
+	if l.o.Passive || !state.cluster.Reserves || !state.exists {
 		return nil
 	}
 

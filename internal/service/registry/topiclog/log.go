@@ -54,6 +54,8 @@ type Options struct {
 	ReplicationFactor func(liveBrokers int) int
 	Now               func() time.Time
 	Log               *slog.Logger
+	// Passive leaves no checkpoints in the cluster metadata. It is for a process that only reads the topic of another registry.
+	Passive bool
 }
 
 const (

@@ -149,10 +149,15 @@ func (l *Log) listOffset(ctx context.Context, client *kgo.Client, at *location, 
 func (l *Log) fetch(ctx context.Context, client *kgo.Client, v *view, wait time.Duration, maxBytes int32) rangeread.Result {
 	ctx, cancel := context.WithTimeout(ctx, wait+fetchTimeout)
 	defer cancel()
-	r := rangeread.Reader{Topic: fixedLeader{client, v.leader}, Name: l.o.Topic, ID: v.id, MaxBytes: maxBytes, MaxWait: wait}
-	r.Decode = decodeSome
+	r := ReaderAt(client, v.leader, l.o.Topic, v.id)
+	r.MaxBytes, r.MaxWait = maxBytes, wait
 	from := rangeread.Position{Offset: v.position, Epochs: &rangeread.Epochs{Leader: v.leaderEpoch, LastRecord: v.epoch}}
 	return r.Poll(ctx, []rangeread.Position{from})[0]
+}
+
+// ReaderAt returns a reader of a registry's topic at the leader of its partition, which bounds the memory of what it decodes.
+func ReaderAt(client *kgo.Client, leader int32, topic string, id [16]byte) rangeread.Reader {
+	return rangeread.Reader{Topic: fixedLeader{client, leader}, Name: topic, ID: id, MaxBytes: 1 << 20, Decode: decodeSome}
 }
 
 // maxDecodedBytes limits the records that are decoded at once. A response can decompress to a thousand times its size, and may be

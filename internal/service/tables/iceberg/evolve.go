@@ -35,9 +35,9 @@ type Source struct {
 // result has the ID nextID.
 //
 // New fields add columns, and int, float and the precision of a decimal widen. After any other change of type, or if two names
-// differ only in case, the field gets a sibling column such as code_string. Nothing is dropped or renamed.
+// differ only in case, the field gets a sibling column such as code_string. Nothing is dropped, and only Rename renames.
 func (s Schema) Union(fields []column.Field, nextID int) (Schema, Binding, error) {
-	e := evolution{lastID: s.lastColumnID}
+	e := evolution{lastID: s.lastColumnID, split: map[int]int{}}
 	columns, binding := e.mergeStruct(s.Fields, fields, true)
 
 	allowed := column.MaxColumns
@@ -51,13 +51,40 @@ func (s Schema) Union(fields []column.Field, nextID int) (Schema, Binding, error
 	case e.err != nil:
 		return s, nil, e.err
 	case !e.widened && e.lastID == s.lastColumnID:
-		return s, binding, nil
+		nextID = s.ID
 	case countColumns(columns) > allowed:
 		return s, nil, fmt.Errorf("the table would have more than %d columns", column.MaxColumns)
 	}
 
-	evolved := Schema{Type: "struct", ID: nextID, IdentifierFieldIDs: s.IdentifierFieldIDs, Fields: columns, lastColumnID: e.lastID}
-	return evolved, binding, nil
+	s.Type, s.ID = "struct", nextID
+	s.Fields, s.lastColumnID = columns, e.lastID
+	s.Split, s.Suffixed = e.split, e.suffixed
+	return s, binding, nil
+}
+
+// Holding returns the IDs of the columns, at any depth, that can hold the fields.
+func Holding(columns []Field, fields []column.Field) (ids []int) {
+	for _, field := range fields {
+		if i := findColumn(columns, make(Binding, len(columns)), field); i >= 0 {
+			ids = slices.Concat(ids, []int{columns[i].ID}, Holding(columns[i].Type.Fields, field.Type.Fields))
+		}
+	}
+	return ids
+}
+
+// Rename gives a suffix to the column with an ID, so that a query by its field's name fails instead of missing rows. It changes
+// columns in place, so they must be the result of a Union that has the ID in Split.
+func Rename(columns []Field, id int) {
+	for i, c := range columns {
+		Rename(c.Type.Fields, id)
+		if c.ID == id {
+			name, _ := c.Origin()
+			if !strings.HasPrefix(c.Doc, originPrefix) { // a column that holds JSON always has it
+				columns[i].Doc = origin(column.Field{Name: name}) // earlier releases, too, find the column by exactly this comment
+			}
+			columns[i].Name = freeName(columns, column.Field{Name: name, Type: column.Type{Kind: c.Type.Kind}}, false)
+		}
+	}
 }
 
 // NextSchemaID returns an ID that none of the table's schemas has.
@@ -85,9 +112,11 @@ func (m *Metadata) CheckNewSchema(s Schema) error {
 
 // evolution is the state of one Union.
 type evolution struct {
-	lastID  int
-	widened bool
-	err     error
+	lastID   int
+	widened  bool
+	split    map[int]int // see Schema.Split
+	suffixed []int       // see Schema.Suffixed
+	err      error
 }
 
 // mergeStruct returns a copy of columns that can hold the fields, and their binding.
@@ -100,6 +129,7 @@ func (e *evolution) mergeStruct(columns []Field, fields []column.Field, topLevel
 			break
 		}
 
+		preferred := PreferredName(field.Name)
 		i := findColumn(columns, binding, field)
 		if i < 0 {
 			i = len(columns)
@@ -107,8 +137,19 @@ func (e *evolution) mergeStruct(columns []Field, fields []column.Field, topLevel
 			if added.Name != field.Name || holdsJSON(field.Type) || field.Doc != "" {
 				added.Doc = origin(field)
 			}
+			if added.Name != preferred {
+				e.suffixed = append(e.suffixed, added.ID)
+			}
 			columns = append(columns, added)
 			binding = append(binding, Source{})
+		}
+
+		// One of Kafka's columns can have the field's name too, but is already bound.
+		first := slices.IndexFunc(columns, func(c Field) bool { return c.Name == preferred })
+		if first >= 0 && first != i && !binding[first].Present {
+			if name, _ := columns[first].Origin(); name == field.Name {
+				e.split[columns[i].ID] = columns[first].ID
+			}
 		}
 
 		binding[i] = Source{Present: true, Index: index}
@@ -179,11 +220,15 @@ func IndexOfName(columns []Field, name string) int {
 	return slices.IndexFunc(columns, func(c Field) bool { return strings.ToLower(c.Name) == name })
 }
 
-// freeName returns the name for a field's new column.
+// freeName returns the name for a field's new column. The name of a field whose columns all have a suffix stays unused.
 func freeName(columns []Field, f column.Field, topLevel bool) string {
 	base := PreferredName(f.Name)
 	taken := func(name string) bool {
-		return (topLevel && isReserved(strings.ToLower(name))) || IndexOfName(columns, name) >= 0
+		return (topLevel && isReserved(strings.ToLower(name))) || IndexOfName(columns, name) >= 0 ||
+			slices.ContainsFunc(columns, func(c Field) bool {
+				field, _ := c.Origin()
+				return strings.EqualFold(PreferredName(field), name)
+			})
 	}
 	if !taken(base) {
 		return base

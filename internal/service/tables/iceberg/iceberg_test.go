@@ -69,7 +69,7 @@ func TestUnion(t *testing.T) {
 				if after := must(json.Marshal(s)); !slices.Equal(before, after) {
 					t.Errorf("%s: the union has changed its receiver from %s to %s", want, before, after)
 				}
-				s = Schema{lastColumnID: next.lastColumnID}
+				s = Schema{Split: next.Split, Suffixed: next.Suffixed, lastColumnID: next.lastColumnID}
 				if err := json.Unmarshal(must(json.Marshal(next)), &s); err != nil || !reflect.DeepEqual(s, next) {
 					t.Errorf("%s: the schema does not survive JSON: %v", want, err)
 				}

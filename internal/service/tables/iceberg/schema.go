@@ -9,12 +9,17 @@ import (
 	"github.com/brolga-io/brolga/internal/client/schema/column"
 )
 
-// Schema is one version of a table's columns. It is immutable.
+// Schema is one version of a table's columns. Only Rename changes it.
 type Schema struct {
 	Type               string  `json:"type"` // always struct
 	ID                 int     `json:"schema-id"`
 	IdentifierFieldIDs []int   `json:"identifier-field-ids,omitempty"`
 	Fields             []Field `json:"fields"`
+
+	// Union sets these. Split maps the ID of each sibling that it has bound to that of the column that has the field's own name.
+	// Suffixed has the IDs of the columns that it has added with a suffix.
+	Split    map[int]int `json:"-"`
+	Suffixed []int       `json:"-"`
 
 	lastColumnID int // the highest field ID that the table has ever used
 }

@@ -270,7 +270,7 @@ export interface Finding {
 }
 
 export interface Affected {
-  /** broker, topic, group, record (topic/partition/offset), quota (its entity as a URL query) or page (of the console). */
+  /** broker, topic, group, record (topic/partition/offset), jobs (of a group), letters (in a topic), quota (its entity as a URL query) or page (of the console). */
   kind: string;
   name: string;
 }
@@ -1238,6 +1238,8 @@ export interface Produce {
   acks?: Acks;
   /** Number of times to produce each record. Default: 1. */
   copies?: number;
+  /** Write records whose timestamps are already past the retention of the topic. */
+  allowExpired?: boolean;
   /** Values without valueSchema are JSON, and are serialized as this Protobuf message without a schema ID. Default: the type that is configured for the topic, if any. */
   valueMessage?: string;
   /** The subject whose latest version defines valueMessage. */
@@ -1365,6 +1367,8 @@ export interface CopyRange {
   /** Write to the same partition instead of the one for the key. */
   keepPartition?: boolean;
   keepTimestamp?: boolean;
+  /** Write records whose timestamps are already past the retention of the topic. */
+  allowExpired?: boolean;
   /** Maximum records per second; 0 for unlimited. */
   perSecond?: number;
   /** Add headers with the source topic, partition and offset. */
@@ -2084,6 +2088,98 @@ export interface DeletedOffsets {
   /** How the change can destroy records or change access. Only a dry run has them. */
   risks?: string[];
   partitions: PartitionResult[];
+}
+
+export interface JobSelection {
+  topic?: string;
+  partition?: number;
+  /** One position, which gets an answer even if its job is complete or not reached. */
+  offset?: Int64;
+  /** The last offset to select. */
+  through?: Int64;
+  /** The stored bytes of the key. */
+  key?: string;
+  /** base64 for a binary key. */
+  keyEncoding?: string;
+  state?: DeliveryState;
+  /** Selects the first jobs of the keys that hold up the most, in that order. */
+  holding?: boolean;
+  limit?: number;
+  /** From a preview. Excludes whatever was written after it. */
+  seen?: SeenPartition[];
+}
+
+export type DeliveryState = "failing" | "running" | "retrying" | "postponed" | "ready" | "blocked" | "queued" | "delayed" | "dead-lettering" | "complete" | "not-reached" | "absent";
+
+export interface SeenPartition {
+  topic: string;
+  topicId: string;
+  partition: number;
+  end: Int64;
+}
+
+export interface JobList {
+  /** Oldest first. */
+  jobs: Job[];
+  /** Whether the limit has cut off the list. */
+  more: boolean;
+  /** Whether the search ran out of time, so that jobs may be missing. */
+  unfinished: boolean;
+  counts: JobCounts;
+  deadLetterTopic: string;
+  seen: SeenPartition[];
+}
+
+export interface Job {
+  topic: string;
+  partition: number;
+  offset: Int64;
+  key: string | null;
+  /** base64 for a binary key. */
+  keyEncoding?: string;
+  /** The time since the record's timestamp. */
+  ageMs: number | null;
+  state: DeliveryState;
+  attempts: number;
+  /** Unix time at which the job's wait ends. */
+  nextAttemptMs: number | null;
+  lastFailure: string;
+  /** The client ID and the host of the member that holds the job. */
+  worker: string;
+  /** The number of jobs that wait for this one, because they have its key. */
+  behind: number;
+}
+
+export interface JobCounts {
+  running: number;
+  /** Retrying or postponed. */
+  waiting: number;
+  ready: number;
+  blocked: number;
+  delayed: number;
+  /** In or behind an open transaction. */
+  uncommitted: number;
+  deadLettering: number;
+}
+
+export interface JobResult {
+  /** Summary of the change. */
+  message: string;
+  /** Equivalent command line. */
+  command: string;
+  /** Whether the request was only validated and nothing was changed. */
+  dryRun: boolean;
+  warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
+  /** The first of the jobs. */
+  jobs: Job[];
+  /** How many jobs were changed, or will be. */
+  changed: number;
+  /** To be passed on from a preview to the change. */
+  seen: SeenPartition[];
+  /** Why the change was interrupted, and what became of the other jobs. */
+  problem?: string;
 }
 
 export interface TransactionQuery {
@@ -3885,6 +3981,9 @@ export const routes = {
   changeGroupConfigs: { method: "PATCH", path: "/clusters/{cluster}/groups/{group}/configs", form: "application/json", changes: true },
   resetGroup: { method: "POST", path: "/clusters/{cluster}/groups/{group}/reset", form: "application/json", changes: true },
   deleteGroupOffsets: { method: "POST", path: "/clusters/{cluster}/groups/{group}/delete-offsets", form: "application/json", changes: true },
+  listJobs: { method: "POST", path: "/clusters/{cluster}/groups/{group}/jobs/search", form: "application/json", changes: false },
+  retryJobs: { method: "POST", path: "/clusters/{cluster}/groups/{group}/jobs/retry", form: "application/json", changes: true },
+  skipJobs: { method: "POST", path: "/clusters/{cluster}/groups/{group}/jobs/skip", form: "application/json", changes: true },
   listTransactions: { method: "GET", path: "/clusters/{cluster}/transactions", form: "application/json", changes: false },
   getTransaction: { method: "GET", path: "/clusters/{cluster}/transactions/{producer}", form: "application/json", changes: false },
   abortTransaction: { method: "POST", path: "/clusters/{cluster}/transactions/{producer}/abort", form: "application/json", changes: true },
@@ -4089,6 +4188,12 @@ export interface Api {
   resetGroup: { params: { cluster: string; group: string }; query: DryRun; body: Reset; answer: ResetResult };
   /** Delete a group's committed offsets for a topic. */
   deleteGroupOffsets: { params: { cluster: string; group: string }; query: DryRun; body: DeleteOffsets; answer: DeletedOffsets };
+  /** List up to 100 incomplete jobs of a share group. Not available for Apache Kafka. */
+  listJobs: { params: { cluster: string; group: string }; query: undefined; body: JobSelection; answer: JobList };
+  /** End the waits of the selected jobs. With dryRun, preview them. */
+  retryJobs: { params: { cluster: string; group: string }; query: DryRun; body: JobSelection; answer: JobResult };
+  /** Dead-letter the selected jobs. With dryRun, preview them. */
+  skipJobs: { params: { cluster: string; group: string }; query: DryRun; body: JobSelection; answer: JobResult };
   /** List transactions, by default with the oldest open transaction first. */
   listTransactions: { params: { cluster: string }; query: TransactionQuery; body: undefined; answer: TransactionPage };
   /** Get a producer's transaction, with its partitions and the groups that it blocks. */

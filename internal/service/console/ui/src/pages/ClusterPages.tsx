@@ -56,7 +56,9 @@ export function ClusterPages() {
         <Route path="/clusters/:id/groups">
           <GroupsPage />
         </Route>
-        <Route path="/clusters/:id/groups/:group">{(p) => <GroupPage key={p.group} group={decodeSegment(p.group)} />}</Route>
+        <Route path="/clusters/:id/groups/:group/:tab?">
+          {(p) => <GroupPage key={p.group} group={decodeSegment(p.group)} tab={p.tab} />}
+        </Route>
         <Route path="/clusters/:id/schemas">
           <SchemasPage />
         </Route>

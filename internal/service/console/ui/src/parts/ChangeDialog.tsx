@@ -34,6 +34,8 @@ interface Props<T extends Outcome> {
   checkRisks?: boolean;
   /** Repeats the dry run while the dialog is open, which must be cheap. The action needs a preview. */
   live?: boolean;
+  /** The action needs a successful dry run, even if it is harmless. */
+  needsPreview?: boolean;
   /** Returns the body to submit, or a promise of it, in place of the change's. It can name exactly what the preview shows. */
   finalBody?: (preview: T | undefined) => unknown;
   onClose: () => void;
@@ -140,8 +142,8 @@ export function ChangeDialog<T extends Outcome = Done>(props: Props<T>) {
   const accepts = (all: string[]) => all.every((risk) => accepted.includes(risk));
 
   // A destructive change must be the one that its preview shows.
-  const hasPreview = latest.of === changeKey && (!props.live || latest.result !== undefined);
-  const previewed = !props.danger || typeof props.children !== "function" || hasPreview;
+  const hasPreview = latest.of === changeKey && (latest.result !== undefined || !(props.live || props.needsPreview));
+  const previewed = hasPreview || !(props.needsPreview || (props.danger && typeof props.children === "function"));
   const nameTyped = !props.confirm || typed.trim() === props.confirm.trim();
   const risksAccepted = !props.checkRisks || accepts(risks);
   const confirmed = previewed && nameTyped && risksAccepted;

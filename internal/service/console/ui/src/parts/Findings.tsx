@@ -141,6 +141,8 @@ function describe(cluster: string, { kind, name }: Affected): [href: string, ico
   if (kind === "broker") return [to.broker(cluster, Number(name)), "brokers", `Broker ${name}`];
   if (kind === "topic") return [to.topic(cluster, name, "partitions"), "topics", name];
   if (kind === "group") return [to.group(cluster, name), "groups", name];
+  if (kind === "jobs") return [`${to.group(cluster, name)}/jobs`, "groups", `View jobs of ${name}`];
+  if (kind === "letters") return [to.topic(cluster, name, "dead-letters"), "topics", `View letters in ${name}`];
   if (kind === "record") {
     const [topic = "", partition, offset = ""] = name.split("/");
     const href = `${to.record(cluster, topic, Number(partition), offset)}&message=${partition}-${offset}`;

@@ -13,12 +13,14 @@ import { Menu } from "../../parts/Menu.tsx";
 import { NotFound, Page, Section, Show } from "../../parts/Page.tsx";
 import { Facts } from "../../parts/Plain.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
+import { Tabs } from "../../parts/Tabs.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { GroupFinding, Trend } from "../../parts/Trend.tsx";
 import { OwnClientErrors } from "../access/Denials.tsx";
 import { DeleteOffsetsDialog } from "./DeleteOffsetsDialog.tsx";
 import { GroupOffsets } from "./GroupOffsets.tsx";
 import { GroupState } from "./GroupTable.tsx";
+import { JobsTab } from "./JobsTab.tsx";
 import { LagChart } from "./LagChart.tsx";
 import { LimitDialog } from "./LimitDialog.tsx";
 import { Members } from "./Members.tsx";
@@ -28,8 +30,8 @@ import { SkipDialog } from "./SkipDialog.tsx";
 import { StreamsTopology } from "./StreamsTopology.tsx";
 import { UndoReset } from "./UndoReset.tsx";
 
-/** The page of a group: lag, offsets, diagnosis and members. */
-export default function GroupPage({ group: groupId }: { group: string }) {
+/** The page of a group: lag, offsets, diagnosis and members. A share group also has a tab for its jobs. */
+export default function GroupPage({ group: groupId, tab }: { group: string; tab?: string }) {
   const { id, denied } = useCluster();
   const [, navigate] = useLocation();
   const [dialog, setDialog] = useState<"reset" | "offsets" | "delete">();
@@ -79,27 +81,40 @@ export default function GroupPage({ group: groupId }: { group: string }) {
     >
       {lastReset && <UndoReset group={groupId} result={lastReset} onGone={() => setLastReset(undefined)} />}
       <OwnClientErrors group={groupId} />
+      {live.data?.type === "share" && (
+        <Tabs
+          label="Queue pages"
+          tabs={[
+            { name: "Summary", to: to.group(id, groupId) },
+            { name: "Jobs", to: `${to.group(id, groupId)}/jobs` },
+          ]}
+        />
+      )}
       <Show of={{ ...live, loading: false, reload: () => undefined }}>
-        {(group) => (
-          <>
-            <Summary group={group} />
-            {group.type === "share" ? (
-              <ShareQueue group={group} />
-            ) : (
-              <Section title="Offsets">
-                <GroupOffsets group={group} onSkip={(o) => setQuery({ skip: `${o.topic}:${o.partition}` })} />
-              </Section>
-            )}
-            <Diagnosis group={group} />
-            {group.members !== 0 && (
-              <Section title="Members" aside={group.members > 0 ? count(group.members) : undefined}>
-                <Members group={group} />
-              </Section>
-            )}
-            {group.type === "streams" && <StreamsTopology group={group.name} />}
-            <LagChart group={group} />
-          </>
-        )}
+        {(group) =>
+          group.type === "share" && tab === "jobs" ? (
+            <JobsTab group={group} />
+          ) : (
+            <>
+              <Summary group={group} />
+              {group.type === "share" ? (
+                <ShareQueue group={group} />
+              ) : (
+                <Section title="Offsets">
+                  <GroupOffsets group={group} onSkip={(o) => setQuery({ skip: `${o.topic}:${o.partition}` })} />
+                </Section>
+              )}
+              <Diagnosis group={group} />
+              {group.members !== 0 && (
+                <Section title="Members" aside={group.members > 0 ? count(group.members) : undefined}>
+                  <Members group={group} />
+                </Section>
+              )}
+              {group.type === "streams" && <StreamsTopology group={group.name} />}
+              <LagChart group={group} />
+            </>
+          )
+        }
       </Show>
       {dialog === "reset" && live.data && <ResetDialog group={live.data} onClose={close} onDone={setLastReset} />}
       {skip?.committed && <SkipDialog group={groupId} at={skip} onClose={() => setQuery({ skip: null }, true)} onDone={setLastReset} />}

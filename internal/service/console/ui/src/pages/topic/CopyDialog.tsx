@@ -17,6 +17,7 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
   const [to, setTo] = useState("");
   const [keepPartition, setKeepPartition] = useState(false);
   const [keepTimestamp, setKeepTimestamp] = useState(true);
+  const [allowExpired, setAllowExpired] = useState(false);
   const [addOriginHeaders, setAddOriginHeaders] = useState(true);
   const [progress, setProgress] = useState<CopyProgress>();
   const [error, setError] = useState<ApiError>();
@@ -25,7 +26,15 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
 
   const position = view.position === "newest" || view.position === "live" ? "oldest" : view.position;
   // A limit of 0 copies all matches.
-  const body: CopyRange = { ...apiQuery({ ...view, position }), limit: 0, to, keepPartition, keepTimestamp, addOriginHeaders };
+  const body: CopyRange = {
+    ...apiQuery({ ...view, position }),
+    limit: 0,
+    to,
+    keepPartition,
+    keepTimestamp,
+    allowExpired,
+    addOriginHeaders,
+  };
 
   const run = async (e: FormEvent) => {
     e.preventDefault();
@@ -65,6 +74,7 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
         </Field>
         <Check label="Keep partition numbers" checked={keepPartition} onChange={setKeepPartition} />
         <Check label="Keep timestamps" checked={keepTimestamp} onChange={setKeepTimestamp} />
+        {keepTimestamp && <Check label="Allow expired records" checked={allowExpired} onChange={setAllowExpired} />}
         <Check label="Add headers with the source topic, partition and offset" checked={addOriginHeaders} onChange={setAddOriginHeaders} />
         {progress && (
           <p role="status">
