@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/broker/api"
 	"github.com/brolga-io/brolga/internal/broker/api/fault"
 	"github.com/brolga-io/brolga/internal/broker/node"
 	"github.com/brolga-io/brolga/internal/launch/nodeset"
@@ -70,10 +71,8 @@ func (c *Cluster) start(ctx context.Context, opts []Option) error {
 			return err
 		}
 	}
-	if settings.registry || settings.plan.NeedsRegistry() {
-		if err := c.startRegistry(); err != nil {
-			return err
-		}
+	if err := c.startRegistry(settings.registry || settings.plan.NeedsRegistry()); err != nil {
+		return err
 	}
 
 	if err := c.nodes.Start(ctx); err != nil {
@@ -102,7 +101,7 @@ func (c *Cluster) addNode(id int, settings *options) error {
 
 	c.nodes.Add(id, nodeOpts, func(ctx context.Context, opts node.Options) (*node.Node, io.Closer, error) {
 		// The registry is created after the nodes have been added, but before they start.
-		if c.registry != nil {
+		if c.registryURL != "" {
 			schemas := validation.New(log, time.Now)
 			schemas.SetRegistry(validation.BuiltIn{Server: c.registry})
 			opts.Schemas = schemas
@@ -113,9 +112,7 @@ func (c *Cluster) addNode(id int, settings *options) error {
 			return nil, nil, err
 		}
 
-		if c.registry != nil {
-			n.AdvertiseRegistry(c.registryURL, c.registry.HasSubjects)
-		}
+		n.AdvertiseRegistry(api.Registry{URL: c.registryURL, Subjects: c.registry.TopicSubjects, Private: c.registryURL == ""})
 		return n, n, nil
 	})
 	return nil

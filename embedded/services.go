@@ -19,10 +19,10 @@ import (
 func (c *Cluster) SchemaRegistryURL() string { return c.registryURL }
 
 // startRegistry starts the schema registry, which connects to the brokers on first use. It belongs to no node, so that it stays
-// available while nodes are stopped.
-func (c *Cluster) startRegistry() (err error) {
-	c.registry, err = registry.New(registry.Options{Client: c.clientOptions(), Log: c.logs[0], Intercept: c.faults.ServeRegistry})
-	if err == nil {
+// available while nodes are stopped. Unless it is served, it only tells the brokers which topics have subjects.
+func (c *Cluster) startRegistry(served bool) (err error) {
+	opts := registry.Options{Client: c.clientOptions(), Log: c.logs[0], Intercept: c.faults.ServeRegistry, Passive: !served}
+	if c.registry, err = registry.New(opts); err == nil && served {
 		c.registryURL, err = c.registry.Listen(web.Address{Host: "127.0.0.1", Port: "0"})
 	}
 	if err != nil {

@@ -133,6 +133,7 @@ var steps = []step{
 var withoutStep = exemptions{
 	"cluster (decommission|throttle)":              "it needs several brokers",
 	"mirror (verify|sync-group|promote|copy-back)": "it waits for the source for seconds; see test/e2e/mirror",
+	"job .*":                         "it needs a queue with workers; see test/e2e/commands",
 	"lab .*":                         "it needs a running lab",
 	"work":                           "it runs until it is stopped; see test/e2e/commands",
 	"log accept-loss|quorum recover": "it needs a stopped node; see TestCommandsOnAStoppedNode",

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli"
 	"github.com/brolga-io/brolga/internal/cli/brolga/health"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/worker"
 	"github.com/brolga-io/brolga/internal/launch/container"
 	"github.com/brolga-io/brolga/internal/launch/daemon"
 	"github.com/brolga-io/brolga/internal/launch/host"
@@ -23,6 +24,11 @@ import (
 )
 
 func main() {
+	if os.Args[0] == worker.GuardName {
+		worker.RunGuard(os.Stdin)
+		return
+	}
+
 	env := process.SystemEnv()
 	env.Server = daemon.Run
 	env.ServerConfig = daemon.Load

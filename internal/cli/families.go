@@ -29,7 +29,7 @@ func families(env *process.Env) map[string][]*cobra.Command {
 	return map[string][]*cobra.Command{
 		everyday: {
 			topic.Command(env), records.ProduceCommand(env), records.ConsumeCommand(env), group.Command(env),
-			records.WorkCommand(env), records.RedriveCommand(env), schema.Command(env), table.Command(env),
+			records.WorkCommand(env), group.JobCommand(env), records.RedriveCommand(env), schema.Command(env), table.Command(env),
 		},
 		access: {
 			user.Command(env), acl.Command(env), role.Command(env), secure.Command(env),

@@ -95,6 +95,7 @@ var stopCommands = map[string][]string{
 	"topic":      {"describe t -b ADDRESS"},
 	"table":      {"create t -b ADDRESS"},
 	"group":      {"describe g -b ADDRESS"},
+	"job":        {"skip g --topic t --yes -b ADDRESS"},
 	"acl":        {"list -b ADDRESS"},
 	"user":       {"list -b ADDRESS"},
 	"produce":    {"t -b ADDRESS"},

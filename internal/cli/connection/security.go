@@ -4,12 +4,15 @@ import (
 	"context"
 	"log/slog"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
+	"golang.org/x/time/rate"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 )
 
@@ -27,8 +30,41 @@ func SecurityOptions(props Props, wrap func(dialFunc) dialFunc) ([]kgo.Opt, erro
 	if err != nil {
 		return nil, ConfigError(err.Error())
 	}
+	return optionsOf(props, func() clientsecurity.Settings { return settings }, wrap)
+}
 
-	opts, err := dialOptions(props, settings.TLS, wrap)
+// RenewingSecurityOptions is SecurityOptions for a command that outlives its passwords and certificates. Before it connects, it calls
+// reread and loads the files again, at most once a second. While those are invalid, as in the middle of a write, it keeps what it has.
+// reread must keep the protocol and the mechanism.
+func RenewingSecurityOptions(reread func() Props, wrap func(dialFunc) dialFunc) ([]kgo.Opt, error) {
+	props := reread()
+	first, err := clientsecurity.Translate(props, Host())
+	if err != nil {
+		return nil, ConfigError(err.Error())
+	}
+
+	var latest atomic.Pointer[clientsecurity.Settings]
+	latest.Store(&first)
+	renewals := rate.Sometimes{Interval: time.Second}
+	return optionsOf(props, func() clientsecurity.Settings {
+		renewals.Do(func() {
+			settings, err := clientsecurity.Translate(reread(), Host())
+			if err != nil {
+				return
+			}
+			if first.Login != nil && first.Login.Password == "" { // a source of tokens renews them itself, and has a cache
+				settings.Login = first.Login
+			}
+			latest.Store(&settings)
+		})
+		return *latest.Load()
+	}, wrap)
+}
+
+// optionsOf returns options that call current for each connection.
+func optionsOf(props Props, current func() clientsecurity.Settings, wrap func(dialFunc) dialFunc) ([]kgo.Opt, error) {
+	settings := current()
+	opts, err := dialOptions(props, func() *auth.TLS { return current().TLS }, wrap)
 	if err != nil || settings.Login == nil {
 		return opts, err
 	}
@@ -36,11 +72,14 @@ func SecurityOptions(props Props, wrap func(dialFunc) dialFunc) ([]kgo.Opt, erro
 	if err := settings.Login.Prefetch(context.Background()); err != nil {
 		return nil, ConfigError(err.Error())
 	}
-	return append(opts, kgo.SASL(patientLogin{settings.Login})), nil
+	return append(opts, kgo.SASL(patientLogin{settings.Login, current})), nil
 }
 
 // patientLogin waits out an outage of the source of its credentials, because a failed login is fatal to producers and consumers.
-type patientLogin struct{ *clientsecurity.Login }
+type patientLogin struct {
+	*clientsecurity.Login
+	current func() clientsecurity.Settings
+}
 
 // Authenticate implements sasl.Mechanism. It waits for up to two minutes, the default of delivery.timeout.ms.
 func (l patientLogin) Authenticate(ctx context.Context, address string) (sasl.Session, []byte, error) {
@@ -55,5 +94,5 @@ func (l patientLogin) Authenticate(ctx context.Context, address string) (sasl.Se
 	}
 
 	// If Prefetch still fails, the login is attempted anyway and reports the error.
-	return l.Login.Authenticate(ctx, address)
+	return l.current().Login.Authenticate(ctx, address)
 }

@@ -74,12 +74,13 @@ func TestLoginWaitsOutAnOutageOfTheProvider(t *testing.T) {
 	for outage, ok := range map[time.Duration]bool{0: true, time.Minute: true, time.Hour: false} {
 		synctest.Test(t, func(t *testing.T) {
 			recovery := time.Now().Add(outage)
-			login := patientLogin{&clientsecurity.Login{Mechanism: auth.OAuthBearer, Token: func(context.Context) (string, error) {
+			login := patientLogin{Login: &clientsecurity.Login{Mechanism: auth.OAuthBearer, Token: func(context.Context) (string, error) {
 				if time.Now().Before(recovery) {
 					return "", errors.New("unavailable")
 				}
 				return "token", nil
 			}}}
+			login.current = func() clientsecurity.Settings { return clientsecurity.Settings{Login: login.Login} }
 			if _, _, err := login.Authenticate(t.Context(), "a:1"); (err == nil) != ok {
 				t.Errorf("after an outage of %v: %v", outage, err)
 			}

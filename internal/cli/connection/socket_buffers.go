@@ -14,10 +14,10 @@ import (
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
-// dialOptions returns the options for new connections: TLS if secure is not nil, and the socket buffer sizes from the
+// dialOptions returns the options for new connections: TLS if secure returns settings, and the socket buffer sizes from the
 // properties. Sizes that are not set are left to the operating system, which performs better than Java's fixed
 // defaults. If wrap is not nil, it wraps the dialer.
-func dialOptions(props Props, secure *auth.TLS, wrap func(dialFunc) dialFunc) ([]kgo.Opt, error) {
+func dialOptions(props Props, secure func() *auth.TLS, wrap func(dialFunc) dialFunc) ([]kgo.Opt, error) {
 	numbers := Numbers{Props: props}
 	receive := numbers.Int("receive.buffer.bytes", -1, -1)
 	send := numbers.Int("send.buffer.bytes", -1, -1)
@@ -25,7 +25,7 @@ func dialOptions(props Props, secure *auth.TLS, wrap func(dialFunc) dialFunc) ([
 	switch {
 	case numbers.Err != nil:
 		return nil, numbers.Err
-	case receive < 0 && send < 0 && wrap == nil && secure == nil:
+	case receive < 0 && send < 0 && wrap == nil && secure() == nil:
 		return nil, nil
 	}
 
@@ -40,7 +40,7 @@ func dialOptions(props Props, secure *auth.TLS, wrap func(dialFunc) dialFunc) ([
 // to the system.
 type bufferedDialer struct {
 	receiveBytes, sendBytes int
-	secure                  *auth.TLS
+	secure                  func() *auth.TLS
 }
 
 func (d *bufferedDialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
@@ -57,7 +57,8 @@ func (d *bufferedDialer) dial(ctx context.Context, network, address string) (net
 		_ = tcp.SetWriteBuffer(d.sendBytes)
 	}
 
-	if d.secure == nil {
+	settings := d.secure()
+	if settings == nil {
 		return conn, nil
 	}
 
@@ -66,7 +67,7 @@ func (d *bufferedDialer) dial(ctx context.Context, network, address string) (net
 		conn.Close()
 		return nil, err
 	}
-	secure := tls.Client(conn, d.secure.Client(host))
+	secure := tls.Client(conn, settings.Client(host))
 	if err := secure.HandshakeContext(ctx); err != nil {
 		conn.Close()
 		return nil, handshakeError(err)

@@ -30,7 +30,7 @@ func TestDialOptions(t *testing.T) {
 		{Props{"send.buffer.bytes": "-2"}, nil, 0, "Invalid value -2 for configuration send.buffer.bytes: Value must be at least -1"},
 		{Props{"receive.buffer.bytes": "big"}, nil, 0, "Invalid value big for configuration receive.buffer.bytes: Not a number of type INT"},
 	} {
-		opts, err := dialOptions(c.props, c.tls, nil)
+		opts, err := dialOptions(c.props, func() *auth.TLS { return c.tls }, nil)
 		got := ""
 		if err != nil {
 			got = err.Error()
@@ -48,7 +48,7 @@ func TestBufferedDialer(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	d := &bufferedDialer{receiveBytes: 20000, sendBytes: -1}
+	d := &bufferedDialer{receiveBytes: 20000, sendBytes: -1, secure: func() *auth.TLS { return nil }}
 	conn, err := d.dial(t.Context(), "tcp", l.Addr().String())
 	if err != nil {
 		t.Fatal(err)
@@ -76,7 +76,7 @@ func TestUntrustedCertificate(t *testing.T) {
 	broker.Config.ErrorLog = log.New(io.Discard, "", 0)
 	broker.StartTLS()
 	defer broker.Close()
-	d := &bufferedDialer{secure: &auth.TLS{}}
+	d := &bufferedDialer{secure: func() *auth.TLS { return &auth.TLS{} }}
 	_, err := d.dial(t.Context(), "tcp", broker.Listener.Addr().String())
 	if java.ExceptionClass(err) != java.ErrorsPackage+"SslAuthenticationException" ||
 		!strings.Contains(err.Error(), "SSL handshake failed: x509: certificate signed by unknown authority") {

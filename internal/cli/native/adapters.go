@@ -10,8 +10,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 	"github.com/brolga-io/brolga/internal/model/config"
-	"github.com/brolga-io/brolga/internal/model/config/cmdline"
 )
 
 // Annotations of commands.
@@ -64,7 +64,7 @@ func AddServiceProfile(env *process.Env, cmd *cobra.Command, setSecurity func(co
 		}
 
 		err = cmd.Flag("bootstrap-server").Value.Set(props[serversKey])
-		setSecurity(cmdline.Security(props))
+		setSecurity(clientsecurity.Security(props))
 		if registry := cmd.Flag("schema-registry"); err == nil && registry != nil && props[registryKey] != "" {
 			return setRegistry(registry, props)
 		}

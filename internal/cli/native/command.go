@@ -94,6 +94,8 @@ type Call struct {
 	reached        nodeinfo.Reached
 	wrapDial       func(dialFunc) dialFunc // may be nil
 	printed        bool                    // a JSON document has been printed
+	secrets        map[string]string       // what Secret has returned, by variable
+	rereading      bool                    // Resolve runs again; see Renewal
 	closers        []func()                // close the clients when the command ends
 }
 

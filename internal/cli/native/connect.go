@@ -65,13 +65,17 @@ func (c *Call) KafkaOptions() ([]kgo.Opt, error) {
 	}
 
 	security, err := connection.SecurityOptions(c.Target.Props, c.wrapDial)
+	return c.optionsWith(security), err
+}
+
+func (c *Call) optionsWith(security []kgo.Opt) []kgo.Opt {
 	return slices.Concat(security, adminapi.ClientOptions(), []kgo.Opt{
 		kgo.SeedBrokers(c.reached.Servers...),
 		kgo.ClientID(cmp.Or(c.Target.Props["client.id"], "brolga-cli")),
 		kgo.RetryTimeout(c.Timeout),
 		kgo.AlwaysRetryEOF(), // the security settings work, so an EOF means a stopped broker behind a proxy or a mapped port
 		kgo.DisableClientMetrics(),
-	}), err
+	})
 }
 
 // Kafka returns a new client, which is closed when the command ends.
@@ -165,29 +169,8 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 	return registry, err
 }
 
-// Subjects asks the brokers whether the cluster has a subject for the keys or values of a topic. It returns "" if a registry was named,
-// or if the brokers are Apache Kafka. Unlike Registry, it needs no login to the registry.
-func (c *Call) Subjects(kafka *kgo.Client, topic string) (subjects adminapi.Subjects) {
-	if c.registryProps[registryKey] != "" { // it was named, or has already been found
-		return ""
-	}
-
-	ctx, cancel := c.RequestContext()
-	defer cancel()
-	cluster, _ := kadm.NewClient(kafka).BrokerMetadata(ctx) // Registry reports the error
-
-	for _, broker := range cluster.Brokers {
-		found, err := requestSchemaAddress(ctx, kafka, broker, topic)
-		if err != nil {
-			continue
-		}
-		subjects = found.Subjects
-		if subjects != adminapi.UnknownSubjects {
-			break
-		}
-	}
-	return subjects
-}
+// HasRegistry reports whether a registry was named, or has already been found.
+func (c *Call) HasRegistry() bool { return c.registryProps[registryKey] != "" }
 
 // RegistryName describes the registry that Registry has returned, for ConfirmAt.
 func (c *Call) RegistryName() string {
@@ -236,16 +219,12 @@ func (c *Call) builtInRegistry(ctx context.Context, kafka *kgo.Client, cluster k
 	return nil, fmt.Errorf("%w: %w; name one with --registry", ErrNoRegistry, failure)
 }
 
-func requestSchemaAddress(ctx context.Context, kafka *kgo.Client, broker kadm.BrokerDetail, topic string) (*adminapi.SchemaAddress, error) {
-	ctx, cancel := context.WithTimeout(ctx, process.SlowResponse) // leaves time for the next broker
-	defer cancel()
-	query := adminapi.SchemaTopic{Topic: topic}
-	return adminapi.Call[adminapi.SchemaAddress](ctx, kafka.Broker(int(broker.NodeID)), adminapi.SchemaAddressOperation, query)
-}
-
 // registryAddress returns the URL of a broker's registry, or "".
 func registryAddress(ctx context.Context, kafka *kgo.Client, broker kadm.BrokerDetail) (string, error) {
-	found, err := requestSchemaAddress(ctx, kafka, broker, "")
+	ctx, cancel := context.WithTimeout(ctx, process.SlowResponse) // leaves time for the next broker
+	defer cancel()
+	operation := adminapi.SchemaAddressOperation
+	found, err := adminapi.Call[adminapi.SchemaAddress](ctx, kafka.Broker(int(broker.NodeID)), operation, adminapi.SchemaTopic{})
 	switch {
 	case adminapi.IsUnsupported(err): // Apache Kafka has no built-in registry
 		return "", nil

@@ -281,7 +281,7 @@ func TestOnlyYesConfirms(t *testing.T) {
 		return err
 	}
 	s.stdin = "y\n"
-	s.expect("try", 1, "falseError: confirmation is required")
+	s.expect("try -b k:1", 1, "falseThis changes the cluster at k:1.\nError: confirmation is required")
 	s.expect("try -y", 0, "true")
 	s.expect("try -y --dry-run", 0, "false")
 	s.terminal = true

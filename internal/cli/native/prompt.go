@@ -27,10 +27,11 @@ func (c *Call) ConfirmAt(place, question string) (proceed bool, err error) {
 		return false, nil
 	case c.Yes:
 		return true, nil
-	case !c.canAsk():
-		return false, ErrorOf("confirmation is required: "+question, "Nothing was changed. To proceed without a terminal, add --yes.")
 	case place != "":
 		c.Env.Errf("This changes %s.\n", place)
+	}
+	if !c.canAsk() {
+		return false, ErrorOf("confirmation is required: "+question, "Nothing was changed. To proceed without a terminal, add --yes.")
 	}
 
 	answer, _ := c.Ask(question + " [y/N] ") // the end of the input means no
@@ -92,12 +93,14 @@ func (c *Call) await(read func() ([]byte, error)) (string, error) {
 func (c *Call) Secret(file, variable, prompt string) (secret string, err error) {
 	terminal, isFile := c.Env.Stdin.(*os.File)
 	switch {
+	case c.rereading && !IsRegularFile(file):
+		return c.secrets[variable], nil
 	case file == "-":
 		secret, err = c.await(func() ([]byte, error) { return io.ReadAll(textfile.NewReader(c.Env.Stdin)) })
 	case file != "":
 		secret, err = c.await(func() ([]byte, error) { return textfile.Read(file) })
 	case c.Getenv(variable) != "":
-		return c.Getenv(variable), nil
+		return c.remember(variable, c.Getenv(variable)), nil
 	case isFile && term.IsTerminal(int(terminal.Fd())):
 		secret, err = c.askHidden(int(terminal.Fd()), prompt)
 	default:
@@ -109,7 +112,7 @@ func (c *Call) Secret(file, variable, prompt string) (secret string, err error) 
 	if secret = strings.Trim(secret, "\r\n"); secret == "" {
 		return "", fmt.Errorf("%s is empty", prompt)
 	}
-	return secret, nil
+	return c.remember(variable, secret), nil
 }
 
 // askHidden reads a line from the terminal with this file descriptor, without echoing it.

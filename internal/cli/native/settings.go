@@ -14,12 +14,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/brolga-io/brolga/internal/base/textfile"
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
@@ -38,9 +38,6 @@ const (
 	timeoutKey       = "default.api.timeout.ms"
 	registryKey      = "schema.registry.url"
 	registryLoginKey = "schema.registry.basic.auth.user.info"
-	// Java's clients have no keys for a certificate and a key in separate files, so these are librdkafka's.
-	certificateKey = "ssl.certificate.location"
-	privateKeyKey  = "ssl.key.location"
 )
 
 var passwordMechanisms = []string{auth.ScramSHA512, auth.ScramSHA256, auth.Plain}
@@ -189,7 +186,9 @@ func (c *Call) allowedForAnyRegistry(key string) bool {
 // givenProps returns the properties file and the addresses that the flags and the variables name. getenv looks up an environment
 // variable, and path is that of the file, or "" if none applies. It also sets verifyRegistry.
 func (c *Call) givenProps(getenv func(string) string) (props connection.Props, path string, err error) {
+	var flags []string
 	c.Cmd.Flags().Visit(func(f *pflag.Flag) {
+		flags = append(flags, "--"+f.Name)
 		if f.Annotations[connectionFlag] != nil && f.Value.String() == "" { // an unset shell variable must not select the default
 			err = Usagef("--%s is empty", f.Name)
 		}
@@ -200,7 +199,10 @@ func (c *Call) givenProps(getenv func(string) string) (props connection.Props, p
 
 	props = connection.Props{}
 	if path = cmp.Or(c.flag("command-config"), getenv("BROLGA_COMMAND_CONFIG")); path != "" {
-		if props, err = connection.ReadProps(path); err != nil {
+		if props, err = connection.ReadProps(path); err == nil {
+			err = clientsecurity.AdoptFile(props, flags...)
+		}
+		if err != nil {
 			return nil, "", fmt.Errorf("failed to read %s: %s", path, connection.RootCause(err))
 		}
 	}
@@ -314,7 +316,9 @@ func (c *Call) applyTLS(props connection.Props) error {
 		replace("ssl.truststore.", connection.Props{"ssl.truststore.type": "PEM", "ssl.truststore.location": ca})
 	}
 	if certificate != "" {
-		replace("ssl.keystore.", connection.Props{"ssl.keystore.type": "PEM", certificateKey: certificate, privateKeyKey: c.flag("tls-key")})
+		replace("ssl.keystore.", connection.Props{
+			"ssl.keystore.type": "PEM", clientsecurity.CertificateKey: certificate, clientsecurity.PrivateKeyKey: c.flag("tls-key"),
+		})
 	}
 
 	hasFiles := ca != "" || certificate != ""
@@ -347,12 +351,8 @@ func (c *Call) applySASL(props connection.Props) error {
 		return err
 	}
 
-	login := auth.JAAS{Module: auth.ScramModule, Options: map[string]string{"username": user, "password": password}}
-	if mechanism == auth.Plain {
-		login.Module = auth.PlainModule
-	}
 	props["sasl.mechanism"] = mechanism
-	props["sasl.jaas.config"] = login.String()
+	props["sasl.jaas.config"] = clientsecurity.PasswordJAAS(mechanism, user, password)
 	props["security.protocol"] = "SASL_" + strings.TrimPrefix(props.Protocol(), "SASL_")
 	return nil
 }
@@ -365,15 +365,8 @@ func expand(props connection.Props) (connection.Props, error) {
 		return nil, err
 	}
 
-	for from, to := range map[string]string{certificateKey: "ssl.keystore.certificate.chain", privateKeyKey: "ssl.keystore.key"} {
-		if path := resolved[from]; path != "" {
-			text, err := textfile.Read(path)
-			if err != nil {
-				return nil, fmt.Errorf("failed to read the client certificate: %w", err)
-			}
-			resolved[to] = string(text)
-			delete(resolved, from)
-		}
+	if err := clientsecurity.ReadCertificate(resolved); err != nil {
+		return nil, err
 	}
 
 	if servers, given := resolved[serversKey]; given {

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/brolga-io/brolga/internal/base/stopsignal"
 	"github.com/brolga-io/brolga/internal/base/version"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -50,7 +51,7 @@ type Env struct {
 	ContainerConfig func() (props config.Properties, variables map[string]string, err error)
 	// Getenv returns an environment variable.
 	Getenv func(name string) string
-	// Interrupts returns a channel for SIGINT and SIGTERM, and a function that stops listening.
+	// Interrupts returns a channel for stopsignal.All, and a function that stops listening.
 	Interrupts func() (<-chan os.Signal, func())
 	// IgnoreSIGPIPE ignores SIGPIPE, so that writing to a closed pipe returns an error instead of terminating the
 	// process. It may be nil.
@@ -91,7 +92,7 @@ func EnvWithOutput(stdout, stderr io.Writer) *Env {
 
 func systemInterrupts() (<-chan os.Signal, func()) {
 	ch := make(chan os.Signal, 2)
-	signal.Notify(ch, syscall.SIGINT, syscall.SIGTERM)
+	signal.Notify(ch, stopsignal.All()...)
 	return ch, func() { signal.Stop(ch) }
 }
 

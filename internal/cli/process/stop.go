@@ -5,10 +5,11 @@ import (
 	"errors"
 	"os"
 	"sync/atomic"
+	"syscall"
 	"time"
 )
 
-// Unless it runs a server or has called WaitForSecondSignal, a tool exits within two seconds of SIGINT or SIGTERM, whatever the state of
+// Unless it runs a server or has called WaitForSecondSignal, a tool exits within two seconds of a stop signal, whatever the state of
 // the cluster. It has gracePeriod to finish its work. Its requests are then canceled, and after a further closePeriod, Run returns without
 // waiting for it.
 const (
@@ -131,8 +132,8 @@ func runStoppable(env *Env, run func(*Env) int) (code int, ended bool) {
 		select {
 		case code = <-done:
 			return code, true
-		case <-signals:
-			if time.Since(signaledAt) > duplicateSignalWindow {
+		case second := <-signals:
+			if time.Since(signaledAt) > duplicateSignalWindow && second != syscall.SIGHUP { // closing the terminal is no request to hurry
 				cancelRequests(&SignalError{received})
 				signaledAt, limit = time.Now(), patientClosePeriod
 			}

@@ -8,18 +8,25 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
+	"syscall"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
+	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
+	"github.com/brolga-io/brolga/internal/broker/node"
 	"github.com/brolga-io/brolga/internal/launch/services"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
 )
 
 const testNotification = ownCluster + "/test-notification"
@@ -42,6 +49,31 @@ func startFailedConnector(t *testing.T) string {
 	}))
 	t.Cleanup(connect.Close)
 	return connect.URL
+}
+
+func TestSingleNodeReportsItsFailedDiskBeforeItExits(t *testing.T) {
+	t.Parallel()
+	url, bodies := startReceiver(t, http.StatusOK)
+	var broken atomic.Bool
+	disk := vfstest.NewErrorFS(vfs.OS, func(op vfstest.Op, name string) error {
+		if broken.Load() && op == vfstest.OpWrite && strings.Contains(name, "payroll-0") {
+			return syscall.EIO
+		}
+		return nil
+	})
+	cfg := must(config.Load(config.Standalone(), settings(t.TempDir(), withConsole, "console.webhook.url="+url)))(t)
+	text := &logText{}
+	opts := node.Options{FS: disk, Space: diskspace.Fake, Log: logging.New(text, logging.Options{})}
+	n := &running{must(startInstance(t.Context(), cfg, opts))(t), t, text}
+	client := producePayroll(t, n)
+
+	broken.Store(true)
+	client.Produce(t.Context(), &kgo.Record{Topic: "payroll"}, nil)
+	<-n.Failed()
+	_ = n.Close() // the directory has failed
+
+	mustContain(t, bodies.String(), `"finding":"disk_failed"`)
+	mustContain(t, bodies.String(), "input/output error")
 }
 
 func TestBuiltInConsoleNotifies(t *testing.T) {

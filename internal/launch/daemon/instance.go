@@ -50,5 +50,8 @@ func startInstance(ctx context.Context, cfg *config.Static, opts node.Options) (
 			schemas.SetRegistry(validation.BuiltIn{Server: broker.Registry})
 		}
 	}
+	if err := services.FollowSchemas(broker); err != nil {
+		return nil, errors.Join(err, broker.Close())
+	}
 	return &instance{broker}, nil
 }

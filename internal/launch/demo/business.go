@@ -15,6 +15,9 @@ import (
 
 const invalidCurrency = "???"
 
+// regular is the customer of the stuck-customer incident.
+var regular = customer{Name: "Rosa Lindqvist", Email: "rosa.lindqvist@example.com", City: "Berlin", Country: "DE"}
+
 type order struct {
 	ID       string   `json:"id"`
 	Total    float64  `json:"total"`
@@ -43,7 +46,7 @@ func (s *Shop) applications() []*application {
 		{name: "billing", description: "Turns orders into invoices, in Protobuf.", options: groupOptions("billing", "orders"), step: s.bill},
 		{name: "shipping", description: "Turns orders into shipments, with a JSON Schema.", options: groupOptions("shipping", "orders"),
 			step: s.ship},
-		{name: "mailer", description: "Sends invoices from a queue. Those with an invalid address go to dlq.mailer.",
+		{name: "mailer", description: "Sends each customer's invoices in order. Those with an invalid address go to dlq.mailer.",
 			options: []kgo.Opt{kgo.ShareGroup("mailer"), kgo.ConsumeTopics("invoices")}, step: s.mail},
 		{name: "analytics", description: "Reads page-views and shipments.", options: groupOptions("analytics", "page-views", "shipments"),
 			step: func(ctx context.Context, client *kgo.Client) {
@@ -82,6 +85,9 @@ func (s *Shop) browse(int) (views []*kgo.Record) {
 // checkout returns the nth order. Some orders get an invalid email address, which the mailer rejects.
 func (s *Shop) checkout(n int) []*kgo.Record {
 	o := newOrder()
+	if s.stuck.Load() && n%10 == 5 {
+		o.Customer = regular
+	}
 	if slices.Contains([]int{3, 11, 24}, n) || n%500 == 0 { // a few dead letters at once, and then one per minute
 		o.Customer.Email = strings.Replace(o.Customer.Email, "@", ".", 1)
 	}
@@ -110,7 +116,7 @@ func (s *Shop) bill(ctx context.Context, client *kgo.Client) {
 
 		consumed = append(consumed, record)
 		if valid {
-			invoices = append(invoices, s.encode("invoices", placed.ID, map[string]any{
+			invoices = append(invoices, s.encode("invoices", placed.Customer.Email, map[string]any{
 				"order": placed.ID, "email": placed.Customer.Email,
 				"amount": placed.Total, "tax": cents(placed.Total * 0.2), "currency": placed.Currency,
 			})...)
@@ -139,15 +145,19 @@ func (s *Shop) ship(ctx context.Context, client *kgo.Client) {
 	produceAndMark(ctx, client, consumed, shipments)
 }
 
-// mail accepts the invoices with a valid email address, and rejects the others. It takes whole polls and does not check its
-// acknowledgements only because it sends nothing. docs/use/share-groups.md has workers for real jobs.
+// mail accepts the invoices with a valid email address, and rejects the others. During the stuck-customer incident, it releases those of
+// one customer. It takes whole polls and does not check its acknowledgements only because it sends nothing. docs/use/share-groups.md has
+// workers for real jobs.
 func (s *Shop) mail(ctx context.Context, client *kgo.Client) {
 	for _, r := range client.PollFetches(ctx).Records() {
 		var invoice struct{ Email string }
-		if s.decode(r, &invoice) && strings.Contains(invoice.Email, "@") {
-			r.Ack(kgo.AckAccept)
-		} else {
+		switch {
+		case !s.decode(r, &invoice) || !strings.Contains(invoice.Email, "@"):
 			r.Ack(kgo.AckReject)
+		case s.stuck.Load() && invoice.Email == regular.Email:
+			r.Ack(kgo.AckRelease)
+		default:
+			r.Ack(kgo.AckAccept)
 		}
 	}
 }

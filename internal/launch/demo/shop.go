@@ -1,6 +1,6 @@
 // Package demo runs the small shop of `brolga lab --demo`. Its applications are ordinary Kafka clients:
 //
-//	checkout → orders → billing → invoices → mailer (a share group) → dlq.mailer
+//	checkout → orders → billing → invoices → mailer (a share group with key order) → dlq.mailer
 //	           orders → shipping → shipments → analytics
 //	storefront → page-views → analytics
 //
@@ -32,8 +32,9 @@ var resources string
 
 // The names of the incidents.
 const (
-	poisonRecord = "poison-record"
-	slowConsumer = "slow-consumer"
+	poisonRecord  = "poison-record"
+	slowConsumer  = "slow-consumer"
+	stuckCustomer = "stuck-customer"
 )
 
 // Options describe a cluster without authentication.
@@ -49,6 +50,7 @@ type Shop struct {
 	formats map[string]format // by topic
 	apps    []*application
 	slow    atomic.Bool
+	stuck   atomic.Bool
 	poison  atomic.Pointer[kgo.Record] // nil unless billing is to fail on it
 
 	changing sync.Mutex // serializes Control and Close
@@ -137,6 +139,8 @@ func (s *Shop) Parts() []view.DemoPart {
 		{Name: poisonRecord, Incident: true, Running: s.poison.Load() != nil,
 			Description: "An order has an invalid currency, and billing gets stuck on its partition. To skip the record, stop billing first."},
 		{Name: slowConsumer, Incident: true, Running: s.slow.Load(), Description: "Orders arrive faster than shipping processes them."},
+		{Name: stuckCustomer, Incident: true, Running: s.stuck.Load(),
+			Description: "One customer's mailbox is full, and her invoices pile up in the mailer's queue. Find them on its Jobs tab."},
 	}
 	for _, a := range s.apps {
 		parts = append(parts, view.DemoPart{Name: a.name, Description: a.description, Running: a.client.Load() != nil})
@@ -151,6 +155,8 @@ func (s *Shop) Control(ctx context.Context, name string, run bool) error {
 	switch app := s.application(name); {
 	case name == slowConsumer:
 		s.slow.Store(run)
+	case name == stuckCustomer:
+		s.stuck.Store(run)
 	case name == poisonRecord && run:
 		return s.causePoison(ctx)
 	case name == poisonRecord:

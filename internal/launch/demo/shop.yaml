@@ -33,6 +33,7 @@ groups:
     configs:
       lag.warning.ms: 30s
       share.auto.offset.reset: earliest
+      share.delivery.order: key
       share.retry.backoff.ms: 5s
       errors.deadletterqueue.topic.name: dlq.mailer
       errors.deadletterqueue.copy.record.enable: true

@@ -75,6 +75,10 @@ func (b *Broker) Check(s *Service, listeners *security.Listeners) error {
 			return err
 		}
 	}
+	listens := len(h.Listeners) > 0 && (s.RequiredKey == "" || h.Settings.String(s.RequiredKey) != "")
+	if err := b.checkStandaloneNames(s); err != nil && listens {
+		return err
+	}
 	if h.isDisabled() || s.Check == nil {
 		return nil
 	}
@@ -103,6 +107,9 @@ func (b *Broker) Serve(s *Service) error {
 	b.hosts = append(b.hosts, h)
 	return s.Start(h)
 }
+
+// Defer registers a function that Close calls before it stops the node.
+func (b *Broker) Defer(stop func()) { b.hosts = append(b.hosts, &Host{closers: []func(){stop}}) }
 
 // Close stops the services in the reverse order of their start, and then the node.
 func (b *Broker) Close() error {

@@ -16,8 +16,8 @@ import (
 	"github.com/brolga-io/brolga/internal/base/stopsignal"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 	"github.com/brolga-io/brolga/internal/model/config"
-	"github.com/brolga-io/brolga/internal/model/config/cmdline"
 )
 
 // Flag is a command-line alias of a setting.
@@ -142,7 +142,7 @@ func (s *Service) declareFlags(cmd *cobra.Command, parser Parser) {
 	})
 	declare("command-config", "", "client properties `file` with the security settings for the brokers",
 		func(args *Args, path string) (err error) {
-			args.Security, args.servers, err = cmdline.ReadSecurity(path)
+			args.Security, args.servers, err = clientsecurity.ReadSecurity(path)
 			return err
 		})
 	declare("override", "", "`property=value` that overrides the files; may be repeated", func(args *Args, property string) error {

@@ -55,6 +55,8 @@ type Service struct {
 	HasBasePath bool
 	// RunsWithoutListener means that the address none does not disable the service.
 	RunsWithoutListener bool
+	// RequiredKey, if set, is a key without which a broker does not start the service, whatever its listener.
+	RequiredKey string
 	// RunsOnControllers means that the service also runs in a node that is not a broker.
 	RunsOnControllers bool
 

@@ -102,6 +102,27 @@ func (b *Broker) checkUnknown(s *Service) error {
 	return nil
 }
 
+// checkStandaloneNames fails if a broker has a protection of a service only under the name that the standalone service has for it.
+func (b *Broker) checkStandaloneNames(s *Service) error {
+	prefix := strings.TrimSuffix(s.ListenerKey, "listener")
+	for _, name := range b.Config.Unknown() {
+		var meant string
+		switch {
+		case name == UsersFileKey, prefix == "console." && matches(`^(read\.only|oidc\.(issuer\.url|client\.id|required))$`, name):
+			meant = "console." + name
+		case name == clientAuthKey:
+			meant = "listener.name." + strings.ReplaceAll(prefix, ".", "") + ".ssl.client.auth"
+		default:
+			continue
+		}
+
+		if b.Config.Set()[meant] == "" && !IsOff(b.Config.UnknownValue(name)) {
+			return fmt.Errorf("Unsupported security setting %s: in a broker, its name is %s", name, meant)
+		}
+	}
+	return nil
+}
+
 // protectionNear returns the broker's key for a protection of the service that an unknown key resembles, or "". It finds the typing errors
 // that hide the prefix or the word that marks a protection.
 func (s *Service) protectionNear(key string) string {

@@ -19,7 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth/provision"
-	"github.com/brolga-io/brolga/internal/model/config/cmdline"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 )
 
 // secrets holds the directories at which Secrets are mounted. They determine the security protocol.
@@ -42,7 +42,7 @@ func (s *secrets) declare(cmd *cobra.Command) {
 func (s *secrets) declareForClient(cmd *cobra.Command) {
 	s.declare(cmd)
 	cmd.Flags().Func("command-config", "client properties `file` with security settings, instead of the directories", func(v string) error {
-		props, _, err := cmdline.ReadSecurity(v)
+		props, _, err := clientsecurity.ReadSecurity(v)
 		if err == nil {
 			s.commandConfig, err = connection.SecurityOptions(connection.Props(props), nil)
 		}

@@ -36,7 +36,7 @@ It runs until you press Ctrl-C, and keeps its data for the next run.
 You can stop, kill, pause and start brokers from a second terminal.
 
 With --demo, a small shop runs on the cluster. start and stop then also accept the names of its
-applications, and of the incidents poison-record and slow-consumer.`,
+applications, and of the incidents poison-record, slow-consumer and stuck-customer.`,
 		Example: "brolga lab --brokers 3\nbrolga lab --demo\n\n# In a second terminal\nbrolga lab kill 2\nbrolga lab start poison-record",
 		RunE:    func(*cobra.Command, []string) error { return runLab(opts, env.Stdout) },
 	}

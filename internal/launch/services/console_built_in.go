@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/version"
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/broker/server/security"
+	"github.com/brolga-io/brolga/internal/client/monitor/notify"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/launch/host"
@@ -132,6 +133,9 @@ func builtInConsoleOptions(h *host.Host) (console.Options, error) {
 
 	if broker.Advertised(access.Listener) != "" {
 		broker.ReportNotifiersWith(c.own.Notifier.Status)
+		if c.own.Notifier != nil {
+			c.own.Notifier.LastWords = func() notify.Sample { return notify.Sample{Report: broker.LastWords(), ClusterID: broker.ClusterID()} }
+		}
 		opts.Clusters = slices.Insert(opts.Clusters, 0, c.ownCluster(broker))
 		return opts, nil
 	}

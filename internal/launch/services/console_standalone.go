@@ -14,8 +14,8 @@ import (
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/launch/host"
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 	"github.com/brolga-io/brolga/internal/model/config"
-	"github.com/brolga-io/brolga/internal/model/config/cmdline"
 	"github.com/brolga-io/brolga/internal/model/config/kafkaui"
 	"github.com/brolga-io/brolga/internal/service/console"
 )
@@ -138,7 +138,7 @@ func addConfiguredClusters(h *host.Host, opts *console.Options) error {
 
 // clientSecurity returns the client.* settings without their prefix.
 func clientSecurity(settings host.Settings) config.Properties {
-	return cmdline.Security(settings.Prefixed(host.ClientPrefix, ""))
+	return clientsecurity.Security(settings.Prefixed(host.ClientPrefix, ""))
 }
 
 // configuredCluster returns the cluster that one of the sets of settings in h describes.
@@ -176,7 +176,7 @@ func configuredCluster(h *host.Host, settings host.Settings) (cluster console.Cl
 
 	// The collector connects like the cluster, with the properties of its own file on top.
 	if path := settings.String(historyKey); path != "" {
-		login, _, err := cmdline.ReadSecurity(path)
+		login, _, err := clientsecurity.ReadSecurity(path)
 		if err != nil {
 			return cluster, fmt.Errorf("--history-config: %w", err)
 		}

@@ -1,11 +1,13 @@
 package services
 
 import (
+	"context"
 	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/base/fair"
+	"github.com/brolga-io/brolga/internal/broker/api"
 	"github.com/brolga-io/brolga/internal/launch/host"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/service/registry"
@@ -81,7 +83,7 @@ func startRegistry(h *host.Host) error {
 	if h.Broker != nil {
 		attachRegistry(h, server)
 	} else {
-		server.Preload()
+		server.Preload(func(context.Context) {})
 	}
 	return nil
 }
@@ -145,16 +147,43 @@ func attachRegistry(h *host.Host, server *registry.Server) {
 			"principal", principal.String(), "topic", registry.Topic)
 	}
 
-	// A registry that has never been used does not connect.
-	if _, existed := broker.Image().SchemaTopic(registry.Topic); existed || broker.Image().TopicByName(registry.Topic) != nil {
-		server.Preload()
+	// If the system chose the port, tools cannot find it in the configuration.
+	chosenURL := ""
+	if len(h.URLs) > 0 && h.Listeners[0].Port == "0" {
+		chosenURL = h.URLs[0]
+	}
+	advertise(broker, server, chosenURL)
+}
+
+// FollowSchemas lets a broker that serves no registry say which topics have subjects. It starts a private one, which only reads.
+func FollowSchemas(broker *host.Broker) error {
+	if broker.Registry != nil || !broker.Config.HasRole(config.RoleBroker) {
+		return nil
 	}
 
-	if len(h.URLs) > 0 {
-		chosenURL := ""
-		if h.Listeners[0].Port == "0" { // the system chose the port, so tools cannot find it in the configuration
-			chosenURL = h.URLs[0]
-		}
-		broker.AdvertiseRegistry(chosenURL, server.HasSubjects)
+	server, err := registry.New(registry.Options{Client: broker.Client(), Passive: true})
+	if err == nil {
+		broker.Defer(server.Close)
+		advertise(broker, server, "")
 	}
+	return err
+}
+
+// advertise makes a broker answer from a registry. url is api.Registry.URL.
+func advertise(broker *host.Broker, server *registry.Server, url string) {
+	// The registry follows its topic as soon as there is one, so that it can answer during an outage. Until then, it does not connect.
+	server.Preload(func(ctx context.Context) {
+		for ctx.Err() == nil {
+			changed, image := broker.NextImage(), broker.Image() // in this order, so that no change is missed
+			if _, existed := image.SchemaTopic(registry.Topic); existed || image.TopicByName(registry.Topic) != nil {
+				return
+			}
+
+			select {
+			case <-changed:
+			case <-ctx.Done():
+			}
+		}
+	})
+	broker.AdvertiseRegistry(api.Registry{URL: url, Subjects: server.TopicSubjects, Private: server != broker.Registry})
 }

@@ -43,7 +43,7 @@ func tableWriterCommand() *cobra.Command {
 func TableWriter() *host.Service {
 	return &host.Service{
 		Name: "table catalog", Start: startTableWriter, Check: checkTables, Defs: tableWriterDefs, HasIdentity: true,
-		ListenerKey: CatalogKey, DefaultListener: "http://localhost:8181", RunsWithoutListener: true,
+		ListenerKey: CatalogKey, DefaultListener: "http://localhost:8181", RunsWithoutListener: true, RequiredKey: TablesURLKey,
 		// What the writer stores cannot be corrected later, so no misspelling is harmless.
 		Unknown: host.UnknownSettings{RejectAll: true, LoginAdvice: "To require a login, set users.file"},
 	}

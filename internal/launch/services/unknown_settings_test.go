@@ -202,3 +202,42 @@ func TestBrokerRefusesWhatResemblesAProtection(t *testing.T) {
 		}
 	}
 }
+
+func TestBrokerRefusesTheStandaloneNameOfAProtection(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		service           func() *host.Service
+		standalone, meant string
+	}{
+		{Console, "users.file=/users", "console.users.file=/users"},
+		{Registry, "users.file=/users", "console.users.file=/users"},
+		{Proxy, "users.file=/users", "console.users.file=/users"},
+		{TableWriter, "users.file=/users", "console.users.file=/users"},
+		{Console, "read.only=true", "console.read.only=false"},
+		{Console, "oidc.issuer.url=https://login", "console.oidc.issuer.url=https://login"},
+		{Registry, "ssl.client.authentication=REQUIRED", "listener.name.schemaregistry.ssl.client.auth=required"},
+	} {
+		listener := tt.service().ListenerKey
+		on, lake := listener+"=http://localhost:0", "tables.url=s3://lake"
+		key, _, _ := strings.Cut(tt.standalone, "=")
+		meantKey, _, _ := strings.Cut(tt.meant, "=")
+		if output, refused := checkInBroker(t, tt.service(), lake, on, tt.standalone); !refused || !strings.Contains(output, meantKey) {
+			t.Errorf("%s with %s: got %q, want a refusal that names %s", key, on, output, meantKey)
+		}
+
+		for _, settings := range [][]string{{listener + "=none", tt.standalone}, {on, tt.standalone, tt.meant}, {on, key + "=false"}} {
+			if output, refused := checkInBroker(t, tt.service(), append(settings, lake)...); refused {
+				t.Errorf("%s: %s", settings, output)
+			}
+		}
+	}
+}
+
+func TestABrokerWithoutTablesHasNoCatalogToProtect(t *testing.T) {
+	t.Parallel()
+	for _, setting := range []string{"users.file=/users", "ssl.client.authentication=REQUIRED"} {
+		if output, refused := checkInBroker(t, TableWriter(), CatalogKey+"=http://localhost:0", setting); refused {
+			t.Errorf("%s: %s", setting, output)
+		}
+	}
+}

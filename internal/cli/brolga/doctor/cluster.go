@@ -70,6 +70,10 @@ func (d *doctor) inspect(s *sampler.Sampler) *recommend.Cluster {
 	cluster := recommend.Inspect(context.Background(), s, d.observed)
 	d.report.Unchecked = append(health.Evaluate(d.observed).Unchecked, cluster.Unchecked...)
 
+	if len(cluster.Failures) > 0 { // while a request timed out, its broker may have found out that its disk hangs
+		s.AwaitRefresh(context.Background(), s.Probes)
+		d.observed.Facts.Value = s.Health().Observe(func(string) int { return 0 }).Facts.Value
+	}
 	for _, err := range cluster.Failures {
 		if failed, ok := errors.AsType[*recommend.BrokerError](err); ok {
 			d.findings.add(health.Critical, []int32{failed.Broker}, "Failed to read the broker configuration: "+firstLine(failed.Err),
@@ -247,7 +251,8 @@ func (d *doctor) checkRoute(r *clientRoute, self int32) {
 	})
 }
 
-// diagnoseClock compares the local clock with that of the active controller, which is the only one that the protocol exposes.
+// diagnoseClock compares the local clock with that of the active controller, which is the only one that Apache Kafka exposes. The
+// health model compares the clocks of brolga's brokers with each other.
 func (d *doctor) diagnoseClock(view *nodeinfo.ClusterView) {
 	report := health.Evaluate(d.observed)
 	hasQuorum := slices.Contains(report.Checked, health.NoQuorum) && report.Find(health.NoQuorum) == nil

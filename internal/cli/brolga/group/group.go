@@ -228,6 +228,9 @@ func explainWait(c action.Call, group manage.GroupState) {
 	wait := group.Report.Longest()
 	c.Env.Outln("\n" + group.Report.Explain())
 	c.Env.Outf("View the record: brolga consume %s --partition %d --offset %d --count 1\n", wait.Topic, wait.Partition, wait.Offset)
+	if group.Report.Workload != nil {
+		c.Env.Outln("List the failing and running jobs: " + new(manage.Command).Add("brolga", "job", "list").On(group.Name).String())
+	}
 	if group.Type != "share" && wait.Stopped > 0 {
 		skip := new(manage.Command).Add("brolga", "group", "reset-offsets").On(group.Name)
 		skip.Add("--topic", fmt.Sprint(wait.Topic, ":", wait.Partition), "--skip-through", fmt.Sprint(wait.Offset))

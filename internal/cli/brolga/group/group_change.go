@@ -52,7 +52,9 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Groups},
 		Long: "Change the offsets of a group whose members have been stopped. Without --topic, this covers all partitions with a " +
 			"committed offset, except for the repartition topics of a streams group. --skip-through shows the records that it skips in " +
-			"one partition, and can first copy them to a topic from which brolga redrive sends them back.\n\n" + flagtype.TimeHelp,
+			"one partition, and can first copy them to a topic from which brolga redrive sends them back. For a share group, it is " +
+			"brolga job skip for the incomplete jobs through that offset, and the workers may keep running. Any other reset of a share " +
+			"group repeats the complete jobs after the new offset.\n\n" + flagtype.TimeHelp,
 		Example: "brolga group reset-offsets billing --to-earliest --dry-run\n\n# Read the last two hours again\n" +
 			"brolga group reset-offsets billing --to-time 2h\n\n# Skip a record that the consumers keep failing on\n" +
 			"brolga group reset-offsets billing --topic orders:3 --skip-through 1297 --dead-letter-topic orders-dlq",
@@ -118,6 +120,7 @@ func resetGroup(c action.Call, group string, req manage.Reset) error {
 			change.Errors = []string{result.Blocked}
 		}
 
+		change.Changed = result.Reread > 0       // a share group repeats jobs even if its offsets stay
 		req = manage.Reset{To: manage.ResetPlan} // the second step commits exactly what the first has shown
 		for _, p := range result.Partitions {
 			req.Offsets = append(req.Offsets, manage.PlannedOffset{Topic: p.Topic, Partition: p.Partition, Offset: p.After})
@@ -140,6 +143,10 @@ func resetGroup(c action.Call, group string, req manage.Reset) error {
 // skipRecords moves a group past records of one partition, which must be the only one in scope.
 func skipRecords(c action.Call, group string, scope []manage.TopicPartitions, skip manage.Skip) error {
 	skip.Topic, skip.Partition = scope[0].Topic, scope[0].Partitions[0]
+	if state, err := c.Cluster.Group(group); err == nil && state.Type == "share" {
+		return skipJobsThrough(c, group, skip)
+	}
+
 	return c.Execute("Skip these records for group "+group+"?", func(bool) (*action.Change, error) {
 		// The first step fills in skip.From, so the second fails if the group has moved on.
 		result, err := c.Cluster.ResetGroup(group, manage.Reset{To: manage.ResetSkip, Skip: &skip})

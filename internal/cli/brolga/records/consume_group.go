@@ -8,8 +8,10 @@ import (
 	"net"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // catchUpGroup reads from a group's offsets to the end. It does not join the group, because a member could not tell whether the
@@ -35,6 +37,7 @@ func (s *consumer) joinGroup() error {
 		kgo.Balancers(kgo.RangeBalancer(), kgo.CooperativeStickyBalancer()), // those of the Java consumer
 		kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(), kgo.MetadataMaxAge(10*time.Second),
 		kgo.KeepControlRecords(), // committing past a transaction marker lets the lag reach 0
+		s.commitStarts(),
 	)
 	if err != nil {
 		return err
@@ -78,6 +81,35 @@ func (s *consumer) joinGroup() error {
 		}
 	}
 	return nil
+}
+
+// commitStarts returns the option that commits the start of each assigned partition in which the group has no offset, before it is read.
+// Otherwise, the group's lag would omit the partitions that have had no records yet.
+func (s *consumer) commitStarts() kgo.Opt {
+	starts := kadm.Offsets{}
+	for _, r := range s.readers {
+		r.Offsets().Each(starts.Add)
+	}
+
+	return kgo.OnOffsetsFetched(func(ctx context.Context, member *kgo.Client, fetched *kmsg.OffsetFetchResponse) error {
+		missing := map[string]map[int32]kgo.EpochOffset{}
+		for _, topic := range fetched.Groups[0].Topics {
+			for _, p := range topic.Partitions {
+				if p.Offset >= 0 || p.ErrorCode != 0 {
+					continue
+				}
+				if missing[topic.Topic] == nil {
+					missing[topic.Topic] = map[int32]kgo.EpochOffset{}
+				}
+				// A partition that was added since the command began is not in starts, and so gets the offset 0.
+				missing[topic.Topic][p.Partition] = kgo.EpochOffset{Epoch: -1, Offset: starts[topic.Topic][p.Partition].At}
+			}
+		}
+
+		// A failure loses no record, and the next assignment tries again. If it lasts, the first commit of a record reports it.
+		member.CommitOffsetsSync(ctx, missing, nil)
+		return nil
+	})
 }
 
 // rejoins reports whether an outage has ended the group session. The client then joins again, and continues at the committed offsets.

@@ -39,7 +39,7 @@ type producer struct {
 	partition                                    *int64
 	keys, values                                 serializer
 	named                                        namedType
-	options                                      records.ProducerOptions
+	options                                      records.StreamOptions
 	tombstone, repartition, newTimestamps, force bool
 	raw                                          bool
 
@@ -51,15 +51,15 @@ type producer struct {
 
 // ProduceCommand returns brolga produce.
 func ProduceCommand(env *process.Env) *cobra.Command {
-	p := &producer{
-		keys: serializer{part: "key"}, values: serializer{part: "value"}, options: records.ProducerOptions{Compression: "none", Acks: "all"},
-	}
+	p := &producer{keys: serializer{part: "key"}, values: serializer{part: "value"}}
+	p.options.Compression, p.options.Acks = "none", "all"
 
 	cmd := native.New(env, native.Spec{
 		Use: "produce TOPIC", Short: "Write records to a topic", Connect: native.ClusterAndRegistry, Effect: native.Changes,
 		Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
 		Long: "Write one record for each line of standard input to an existing topic. Keys are assigned to partitions as by the Java " +
-			"producer. The command stops at the first line that is invalid or rejected, and says how many records it has written.\n\n" +
+			"producer. A file is checked before the first write. A stream stops at the first line that is invalid or rejected, and the " +
+			"command says how to continue. A record that is already past the topic's retention is refused.\n\n" +
 			"The input is UTF-8, or UTF-16 with a byte order mark, and blank lines are skipped. With --raw, plain lines are bytes, " +
 			"and an empty line is an empty record. With --input array, each element of a JSON array is a value.\n\n" +
 			"If the schema registry has the subject TOPIC-value, each value must be JSON that matches its latest version, and is serialized " +
@@ -102,6 +102,7 @@ func ProduceCommand(env *process.Env) *cobra.Command {
 	flagtype.ChoiceFlag(env, cmd, &p.input, "input", "`format` of standard input", inputLines, inputJSON, inputArray)
 	flags.BoolVar(&p.repartition, "repartition", false, "ignore the partitions in JSON records")
 	flags.BoolVar(&p.newTimestamps, "new-timestamps", false, "ignore the timestamps in JSON records")
+	flags.BoolVar(&p.options.AllowExpired, "allow-expired", false, "write records that are already past the topic's retention")
 	flags.BoolVar(&p.raw, "raw", false, "write keys and values as they are, unless another flag selects a schema")
 	flags.Var(schemaFlag(&p.values.selected), "value-schema", "serialize JSON values with this `schema`: latest, an ID, or SUBJECT[:VERSION]")
 	flags.Var(schemaFlag(&p.keys.selected), "key-schema", "serialize JSON keys with this `schema`")
@@ -199,7 +200,7 @@ func (p *producer) run(c action.Call, args []string) (err error) {
 		if err = p.prepare(&parsedRecord{Record: r}); err == nil {
 			_, err = p.writer.Write(c.Env.UntilGraceExpires(), []*kgo.Record{r}, &result)
 		}
-	} else {
+	} else if err = p.checkFile(); err == nil {
 		err = p.copyInput(&result)
 	}
 

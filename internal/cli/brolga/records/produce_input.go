@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -35,6 +36,45 @@ type inputRecord struct {
 	bytes int64
 }
 
+// checkFile prepares every record of standard input and rewinds it, if it is a regular file. It keeps none of them.
+func (p *producer) checkFile() error {
+	file, ok := p.Env.Stdin.(*os.File)
+	if !ok || p.DryRun {
+		return nil
+	}
+	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+
+	start, err := file.Seek(0, io.SeekCurrent) // a script may have read a header
+	if err != nil {
+		return err
+	}
+	if err := p.readRecords(func(inputRecord) error { return p.Context().Err() }); err != nil {
+		return fmt.Errorf("%w\nNothing was written.", err)
+	}
+
+	p.blankLines.Store(0)
+	_, err = file.Seek(start, io.SeekStart)
+	return err
+}
+
+// readRecords passes on the prepared records of standard input.
+func (p *producer) readRecords(each func(inputRecord) error) error {
+	return p.readInput(func(line int, text []byte) error {
+		record, err := p.parse(text)
+		if err == nil {
+			err = p.prepare(record)
+		}
+		if err != nil {
+			return fmt.Errorf("line %d: %w", line, p.suggestArray(err, text))
+		}
+
+		// Acquire would block forever for more than the semaphore's size.
+		return each(inputRecord{record.Record, line, int64(min(len(text), readAheadBytes))})
+	})
+}
+
 // copyInput writes the records of standard input, while another goroutine reads ahead.
 func (p *producer) copyInput(result *records.Produced) error {
 	if p.Env.Console {
@@ -45,25 +85,16 @@ func (p *producer) copyInput(result *records.Produced) error {
 	defer cancel()
 	queue := make(chan inputRecord, readAheadRecords)
 	memory := semaphore.NewWeighted(readAheadBytes)
+	written := progress{isArray: p.input == inputArray}
 	var readErr error // valid once queue is closed
 	go func() {
 		defer close(queue)
-		readErr = p.readInput(func(line int, text []byte) error {
-			record, err := p.parse(text)
-			if err == nil {
-				err = p.prepare(record)
-			}
-			if err != nil {
-				return fmt.Errorf("line %d: %w", line, p.suggestArray(err, text))
-			}
-
-			// Acquire would block until ctx ends for more than the semaphore's size.
-			size := int64(min(len(text), readAheadBytes))
-			if err := memory.Acquire(ctx, size); err != nil {
+		readErr = p.readRecords(func(record inputRecord) error {
+			if err := memory.Acquire(ctx, record.bytes); err != nil {
 				return err
 			}
 			select {
-			case queue <- inputRecord{record.Record, line, size}:
+			case queue <- record:
 				return nil
 			case <-ctx.Done():
 				return ctx.Err()
@@ -72,16 +103,23 @@ func (p *producer) copyInput(result *records.Produced) error {
 	}()
 
 	err := drain(ctx, queue, func(batch []*kgo.Record, lines []int, size int64) error {
-		if failed, err := p.writer.Write(p.Env.UntilGraceExpires(), batch, result); err != nil {
-			return fmt.Errorf("line %d is the first that was not acknowledged: %w", lines[failed], p.suggestArray(err, batch[failed].Value))
+		failed, err := p.writer.Write(p.Env.UntilGraceExpires(), batch, result)
+		for i, r := range batch {
+			written.add(lines[i], failed[r] == nil)
+		}
+		if i := slices.IndexFunc(batch, func(r *kgo.Record) bool { return failed[r] != nil }); i >= 0 {
+			return fmt.Errorf("line %d is the first that was not acknowledged: %w", lines[i], p.suggestArray(err, batch[i].Value))
 		}
 		memory.Release(size)
 		return nil
 	})
-	if err != nil {
-		return err
+	if err == nil {
+		err = cmp.Or(readErr, ctx.Err()) // Ctrl-C also ends the command that feeds the pipe
 	}
-	return cmp.Or(readErr, ctx.Err()) // Ctrl-C also ends the command that feeds the pipe
+	if err != nil && result.Written > 0 && !p.Env.StdinIsTerminal {
+		return fmt.Errorf("%w\n%s", err, written.advice())
+	}
+	return err
 }
 
 // drain passes on whatever is in a queue whenever the previous write has finished and writeInterval has passed. A typed line is therefore

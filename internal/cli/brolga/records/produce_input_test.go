@@ -21,7 +21,7 @@ import (
 
 const (
 	mark      = "\ufeff"
-	exported  = `{"topic":"t","partition":0,"offset":7,"timestamp":1700000000000,"key":"é","value":"v","headers":[]}` + "\n"
+	exported  = `{"topic":"t","partition":0,"offset":7,"timestamp":1795395723045,"key":"é","value":"v","headers":[]}` + "\n"
 	oldExport = `{"partition":0,"offset":"2","timestamp":"1700000000000","key":"k","value":"v","valueDeserializer":"cbor","headers":[]}`
 )
 
@@ -62,7 +62,7 @@ func TestProduceReadsFilesAsPeopleSaveThem(t *testing.T) {
 		{"", exported + exported, "é=v;é=v;"},
 		{"--raw", exported + exported, "é=v;é=v;"},
 		{"--raw --input json", exported, "é=v;"},
-		{"", `{"topic":"t","partition":0,"offset":9,"ts":1700000000000,"key":"é","payload":"v"}` + "\n", "é=v;"},
+		{"", `{"topic":"t","partition":0,"offset":9,"ts":1795395723045,"key":"é","payload":"v"}` + "\n", "é=v;"},
 		{"--input array", array, `null={"id":"é"};null={"id":2};`},
 		{"--input array --raw --key-field id", array, `é={"id":"é"};2={"id":2};`},
 	} {
@@ -175,7 +175,7 @@ func TestRefusedInputNamesTheCause(t *testing.T) {
 		{"--key-field id", "id,name", 1, "line 1: invalid character 'i'.*expected a JSON object"},
 		{"--key-field id", `[{"id":1}]`, 1, "(?s)line 1: .*--input array"},
 		{"--key-field id --input array", "[[1]]", 1, "line 1: this is a JSON array; expected a JSON object"},
-		{"", "[" + strings.Repeat("1, ", 1<<20) + "1]", 1, "(?s)maximum size.*--input array"},
+		{"", `["` + incompressible(2<<20) + `"]`, 1, "(?s)maximum size.*--input array"},
 		{"", "[" + strings.Repeat("1", maxLineBytes), 1, "line 1 is longer.*--input array"},
 		{"--key-field id", "{\"id\":\"Zo\xeb\"}", 1, "line 1: .*save the file as UTF-8"},
 		{"--key-field id --input array", "[\n" + strings.Repeat("{\n\"id\":1\n},\n", 2000) + "{\n}]", 1, `line 6002: the field "id"`},

@@ -14,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
-	"github.com/brolga-io/brolga/internal/service/registry/store"
+	"github.com/brolga-io/brolga/internal/service/registry/subjectcheck"
 )
 
 // serializer turns the keys or the values of the input into the bytes to write.
@@ -31,8 +31,10 @@ type serializer struct {
 	resolved string
 	// lookupErr says why the topic's schema could not be fetched. It is an error only for data that is not null.
 	lookupErr error
-	ruleErr   error        // set if the schema has a rule that brolga cannot run
-	notify    func(string) // nil once it has been called
+	ruleErr   error // set if the schema has a rule that brolga cannot run
+	// mayEncrypt is set if it is not known whether the schema has such a rule.
+	mayEncrypt bool
+	notify     func(string) // nil once it has been called
 }
 
 func (s *serializer) isKey() bool { return s.part == "key" }
@@ -61,29 +63,35 @@ func (p *producer) findSchemas(topic string) (err error) {
 		return nil
 	}
 
-	subjects := p.Subjects(topic)
-	if subjects == adminapi.NoSubjects && !selected {
+	var stored adminapi.TopicSubjects
+	if !selected && !p.HasRegistry() {
+		if stored, err = new(subjectcheck.Finder).Find(p.Context(), p.Cluster.Kafka(), topic, p.Timeout); err != nil {
+			return withoutCode(err)
+		}
+	}
+	if stored.Subjects == adminapi.NoSubjects {
 		return nil
 	}
 
 	registry, err := p.Cluster.Registry()
-	if !selected && subjects != adminapi.SomeSubjects && errors.Is(err, native.ErrNoRegistry) && p.refuseStoredSubjects(topic, err) {
-		return nil
-	}
 	switch {
 	case err == nil:
 	case selected:
 		return err
-	case subjects == adminapi.SomeSubjects:
-		return fmt.Errorf("topic %s has a schema, but %w\nTo write the records without checking them against it, add --raw.", topic, err)
-	case errors.Is(err, native.ErrRegistryUnusable), errors.Is(err, native.ErrNoRegistry) && subjects == adminapi.UnknownSubjects:
+	case stored.Exist():
+		p.keys.refuse(stored.Key, err)
+		p.values.refuse(stored.Value, err)
+		return nil
+	case stored.Subjects == adminapi.SomeSubjects:
+		return fmt.Errorf("topic %s has a schema, but %w", topic, err)
+	case errors.Is(err, native.ErrRegistryUnusable), errors.Is(err, native.ErrNoRegistry) && stored.Subjects == adminapi.UnknownSubjects:
 		// Most topics have no schema, and must not depend on the registry.
-		p.Warn(fmt.Sprintf("The records are not checked against a schema: %v. If that is intended, add --raw.", err))
+		p.Warn(fmt.Sprintf("The records are not checked against a schema: %v.", err))
 		return nil
 	case errors.Is(err, native.ErrNoRegistry):
 		return nil
 	default:
-		return fmt.Errorf("%w\nTo write the records without checking them against a schema, add --raw.", err)
+		return err
 	}
 
 	ctx, cancel := p.RequestContext()
@@ -97,9 +105,12 @@ func (p *producer) findSchemas(topic string) (err error) {
 			}
 		} else if !p.raw {
 			s.lookupErr = p.useTopicSchema(ctx, s, registry)
+			s.mayEncrypt = s.lookupErr != nil
 		}
 		if s.encoder != nil {
 			s.ruleErr = s.encoder.WriteErr()
+		} else if subject := stored.Part(s.isKey()); subject.Refusal != "" {
+			s.refuse(subject, errors.New("the registry does not show it"))
 		}
 	}
 	return nil
@@ -111,27 +122,12 @@ func (p *producer) locateRegistry() *codec.Registry {
 	return registry
 }
 
-// refuseStoredSubjects looks for the topic's subjects in the records of a registry that cannot be used because of cause. It sets the
-// lookupErr of each part that has one, and reports whether there is any. A user who cannot read those records sees no subjects.
-func (p *producer) refuseStoredSubjects(topic string, cause error) (found bool) {
-	reader, err := p.Cluster.Reader(records.Selection{Topic: records.SchemasTopic, Raw: true, Uncommitted: true, Warn: p.Warn})
-	if err != nil {
-		return false
+// refuse makes the serializer refuse all data if the cluster stores a subject for it, which cannot be fetched because of cause.
+func (s *serializer) refuse(stored adminapi.Subject, cause error) {
+	if stored.Exists {
+		s.lookupErr = fmt.Errorf("the topic has a schema in the subject %s, but %w", s.subject, cause)
+		s.ruleErr = stored.RuleErr()
 	}
-
-	stored := store.NewTopicSubjects(topic)
-	_ = p.Cluster.Read([]*records.Reader{reader}, false, func(r *kgo.Record) (bool, error) { // what was read before an error still counts
-		stored.Apply(r)
-		return true, nil
-	})
-
-	for _, s := range []*serializer{&p.keys, &p.values} {
-		if stored.Has(s.isKey()) {
-			s.lookupErr, found = fmt.Errorf("topic %s has a schema in the subject %s, but %w", topic, s.subject, cause), true
-			s.ruleErr = stored.RuleErr(s.isKey())
-		}
-	}
-	return found
 }
 
 // useTopicSchema makes a serializer use the latest version of the topic's subject, if that exists.
@@ -172,7 +168,8 @@ func (b bypassable) Unwrap() error { return b.error }
 
 // advise suggests --raw for a bypassable error, unless that would also bypass a rule, which may encrypt the other part of the record.
 func (p *producer) advise(err error) error {
-	if _, ok := errors.AsType[bypassable](err); !ok || cmp.Or(p.keys.ruleErr, p.values.ruleErr) != nil {
+	mayEncrypt := p.keys.mayEncrypt || p.values.mayEncrypt || cmp.Or(p.keys.ruleErr, p.values.ruleErr) != nil
+	if _, ok := errors.AsType[bypassable](err); !ok || mayEncrypt {
 		return err
 	}
 	return fmt.Errorf("%w\nTo write the bytes as they are, add --raw.", err)

@@ -236,8 +236,18 @@ func TestProduceSeesTheSubjectsOfAStandaloneRegistry(t *testing.T) {
 	c.run("produce _schemas --force --input json", alias, 0, "")
 	c.run("produce pay --key k", "1", 1, "pay-key.*--registry.*--raw")
 
+	c.run("produce _schemas --force --input json", strings.ReplaceAll(encrypted, "pay-value", "ids"), 0, "")
+	c.refusesWithoutBypass("produce pay --key k", "1", "ENCRYPT")
+
+	// The check needs no access to the registry's topic.
+	c.denyFetches()
+	c.refusesWithoutBypass("produce pay --key k", "1", "ENCRYPT")
+	c.run("produce pa", "1", 0, silent)
+}
+
+func (c cluster) denyFetches() {
+	c.Helper()
 	if _, err := c.broker.Inject(embedded.Fault{API: "Fetch", Error: "TOPIC_AUTHORIZATION_FAILED"}); err != nil {
-		t.Fatal(err)
+		c.Fatal(err)
 	}
-	c.run("produce pay --key k", "1", 0, "not checked")
 }

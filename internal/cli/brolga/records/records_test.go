@@ -164,7 +164,7 @@ func TestUnknownSchema(t *testing.T) {
 	}))
 	defer forbidding.Close()
 	for _, c.registry = range []string{forbidding.URL, "http://127.0.0.1:" + clitest.ClosedPort(t)} {
-		c.run("produce t --value v --request-timeout 2s", "", 1, "failed to look up subject t-value.*--raw")
+		c.refusesWithoutBypass("produce t --value v --request-timeout 2s", "", "failed to look up subject t-value")
 		c.run("produce t --value v --raw", "", 0, silent)
 		c.run("consume t --request-timeout 2s", "", 0, "not checked")
 	}
@@ -178,10 +178,10 @@ func TestUnknownSchema(t *testing.T) {
 	c.run("produce t --value v", "", 0, silent)
 }
 
-func TestSchemasWithoutARegistryAreAWarning(t *testing.T) {
+func TestATopicWithoutASubjectNeedsNoStandaloneRegistry(t *testing.T) {
 	t.Parallel()
 	c := cluster{T: t, broker: embedded.New(t, embedded.WithTopic("t", 1), embedded.WithTopic("_schemas", 1))}
-	c.run("produce t --value v", "", 0, "not checked against a schema.*--registry")
+	c.run("produce t --value v", "", 0, silent)
 }
 
 func TestOnlyATopicWithASchemaNeedsTheRegistry(t *testing.T) {
@@ -196,14 +196,14 @@ func TestOnlyATopicWithASchemaNeedsTheRegistry(t *testing.T) {
 	noLogin := " --command-config " + properties
 	c.run("produce plain"+noLogin, "v", 0, silent)
 	c.run("consume plain"+noLogin, "", 0, silent)
-	c.run("produce pay"+noLogin, "v", 1, "topic pay has a schema.*--raw")
+	c.run("produce pay --key k"+noLogin, "v", 1, "has a schema in the subject pay-key.*--raw")
 	c.run("produce pay --raw"+noLogin, "v", 0, silent)
 }
 
 func TestTerminal(t *testing.T) {
 	t.Parallel()
 	c := start(t, "a", "b")
-	c.run("produce a --input json", `{"key":"k\u001b","value":"v\n\u009b\u007f\u202e","timestamp":1700000000000}`, 0, "")
+	c.run("produce a --input json --allow-expired", `{"key":"k\u001b","value":"v\n\u009b\u007f\u202e","timestamp":1700000000000}`, 0, "")
 	c.run("produce b --input json", `{"value":"\u202e","timestamp":-1}`, 0, "")
 	c.terminal = true
 	c.prints("consume a --raw", `PARTITION   OFFSET     TIME                       KEY        VALUE

@@ -6,16 +6,23 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/net/http/httpguts"
+	"golang.org/x/time/rate"
 
 	"github.com/brolga-io/brolga/internal/base/textfile"
+	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/native/action"
+	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/worker"
@@ -25,8 +32,9 @@ import (
 type work struct {
 	worker.Options
 	url, headerFile           string
-	headers                   []string
+	headers, command          []string
 	fromBeginning, fromLatest bool
+	metrics                   *web.Address // nil without a listener
 }
 
 // WorkCommand returns brolga work.
@@ -35,15 +43,18 @@ func WorkCommand(env *process.Env) *cobra.Command {
 	cmd := native.New(env, native.Spec{
 		Use: "work GROUP TOPIC [-- COMMAND...]", Short: "Pass the jobs of a queue to a URL or a command",
 		Connect: native.ClusterAndRegistry, Stream: true, Args: cobra.ArbitraryArgs, Complete: []native.Names{native.Groups, native.Topics},
-		Long: "Join a share group, and post each record of a topic to a URL, or run a command with it as standard input. A job is the " +
-			"record as brolga consume --json --nested prints it, with the fields group and deliveryCount. A job can come more than once.\n\n" +
-			"Status 2xx or exit code 0 accepts the job. Status 422 or exit code 65 rejects it, which dead-letters it. After a failure to " +
-			"connect, or status 3xx, 401, 429 or 503, the worker keeps the job and tries again, which uses no attempt. Any other result " +
-			"releases the job for a retry.\n\n" +
-			"Locks are renewed while a job runs. After SIGTERM or Ctrl-C, running jobs finish. A second signal cancels and releases them.",
+		Long: "Join a share group, and post each record of a topic to a URL, or run a command with it as standard input. A job is one " +
+			"line of JSON with the record, its group and its deliveryCount. Binary data is in base64, unless it has a schema or a flag " +
+			"names its format. A job can come more than once.\n\n" +
+			"Status 2xx or exit code 0 accepts the job. Status 422 or exit code 65 rejects it, which dead-letters it. A failure to connect " +
+			"or to start the command, status 3xx, 401, 429 or 503, and exit code 75, 126 or 127 postpone the job, which uses no attempt. " +
+			"So do status 403, 404, 405 and 502, unless the previous call succeeded. Any other result releases the job for a retry.\n\n" +
+			"Locks are renewed while a job runs. After SIGTERM, SIGHUP or Ctrl-C, running jobs finish. A second signal cancels and " +
+			"releases them.",
 		Example: "brolga work billing payments --post http://localhost:3000/jobs --workers 16\n" +
 			"brolga work thumbnails images --from-beginning -- ./resize.sh",
-		Run: action.Connected(w.run, w.prepare, action.AtMostOne("from-beginning", "from-latest")),
+		Run: action.Connected(w.run, w.prepare, action.AtMostOne("from-beginning", "from-latest"),
+			action.Excludes("raw", "key-deserializer", "value-deserializer")),
 	})
 
 	flags := cmd.Flags()
@@ -54,12 +65,28 @@ func WorkCommand(env *process.Env) *cobra.Command {
 	flags.DurationVar(&w.Timeout, "timeout", 15*time.Minute, "cancel and release a job whose call takes longer")
 	flags.BoolVar(&w.fromBeginning, "from-beginning", false, "if the group has no position and no setting, start with the oldest record")
 	flags.BoolVar(&w.fromLatest, "from-latest", false, "if the group has no position and no setting, skip the existing records")
-	flags.BoolVar(&w.Raw, "raw", false, "use the stored bytes of keys and values instead of decoding them")
+	flags.BoolVar(&w.Raw, "raw", false, "do not decode keys and values with their schemas")
+	flagtype.ChoiceFlag(env, cmd, &w.KeyFormat, "key-deserializer", "`format` of the keys", worker.Formats()...)
+	flagtype.ChoiceFlag(env, cmd, &w.ValueFormat, "value-deserializer", "`format` of the values", worker.Formats()...)
+	flags.Var(&flagtype.ParsedFlag{Parse: w.setMetrics}, "metrics-listener", "serve /metrics and /healthz at this `address`, http://host:port")
 	return cmd
 }
 
-// prepare checks the command line, and creates the handler.
+func (w *work) setMetrics(text string) error {
+	address, err := web.ParseAddress(text)
+	if err != nil || address.TLS {
+		return errors.New("expected an address such as http://0.0.0.0:9406")
+	}
+	w.metrics = &address
+	return nil
+}
+
+// prepare checks the command line, and creates an HTTP handler.
 func (w *work) prepare(c *native.Call) (err error) {
+	w.Logf = func(format string, args ...any) {
+		c.Env.Errln(c.Env.Now().UTC().Format(time.RFC3339) + " " + fmt.Sprintf(format, args...))
+	}
+
 	names, command := c.Cmd.Flags().Args(), []string(nil)
 	if dash := c.Cmd.ArgsLenAtDash(); dash >= 0 {
 		names, command = names[:dash], names[dash:]
@@ -75,31 +102,64 @@ func (w *work) prepare(c *native.Call) (err error) {
 	case w.url == "" && len(action.Given(c, "header", "header-file")) > 0:
 		return native.Usagef("headers require --post")
 	case w.url == "":
-		stdout := os.Stdout
-		if c.JSON { // standard output is for the totals
-			stdout = os.Stderr
-		}
-		w.Handler, err = worker.Command(command, stdout, os.Stderr)
+		w.command = command
+		_, err = exec.LookPath(command[0])
 		return err
 	}
 
-	header, err := w.readHeaders()
+	header, err := w.readHeaders(true)
 	if err != nil {
 		return err
 	}
-	if w.Handler, err = worker.Post(w.url, header); err != nil {
+	if w.Handler, err = worker.Post(w.url, w.rereadHeaders(header)); err != nil {
 		return native.Usagef("invalid --post: %w", err)
 	}
 	return nil
 }
 
+// prepareCommand creates the handler for a command. With --json, standard output is for the totals.
+func (w *work) prepareCommand(json bool) error {
+	guard, err := worker.StartGuard()
+	if err != nil {
+		return fmt.Errorf("failed to start the process that ends the commands after a crash: %w", err)
+	}
+	stdout := os.Stdout
+	if json {
+		stdout = os.Stderr
+	}
+	w.Handler = worker.Command(w.command, guard, stdout, os.Stderr)
+	return nil
+}
+
+// rereadHeaders returns a function that reads the file for each call. While that is invalid, empty or missing, it keeps the latest headers.
+func (w *work) rereadHeaders(first http.Header) func() http.Header {
+	if !native.IsRegularFile(w.headerFile) { // a pipe can be read only once
+		return first.Clone
+	}
+
+	var latest atomic.Pointer[http.Header]
+	latest.Store(&first)
+	failures := rate.Sometimes{Interval: time.Minute}
+	return func() http.Header {
+		if header, err := w.readHeaders(false); err == nil {
+			latest.Store(&header)
+		} else {
+			failures.Do(func() { w.Logf("Keeping the previous headers: %v", err) })
+		}
+		return latest.Load().Clone()
+	}
+}
+
 // readHeaders returns the headers of the flags and of the file. Its errors do not quote them.
-func (w *work) readHeaders() (http.Header, error) {
-	lines := w.headers
+func (w *work) readHeaders(mayBeEmpty bool) (http.Header, error) {
+	lines := slices.Clone(w.headers)
 	if w.headerFile != "" {
 		text, err := textfile.Read(w.headerFile)
 		if err != nil {
 			return nil, err
+		}
+		if strings.TrimSpace(string(text)) == "" && !mayBeEmpty { // as while a program writes it
+			return nil, fmt.Errorf("%s is empty", w.headerFile)
 		}
 		lines = append(lines, strings.Split(string(text), "\n")...)
 	}
@@ -139,30 +199,65 @@ func (w *work) run(c action.Call, args []string) (err error) {
 		c.Warn(warning)
 	}
 
-	if w.Kafka, err = c.KafkaOptions(); err != nil {
+	if w.url == "" {
+		if err := w.prepareCommand(c.JSON); err != nil {
+			return err
+		}
+	}
+
+	renewal := c.Renewal()
+	if w.Kafka, err = renewal.KafkaOptions(); err != nil {
 		return err
 	}
-	w.Registry = func() (*codec.Registry, error) {
+	if host, err := os.Hostname(); err == nil && c.Target.Props["client.id"] == "" {
+		w.Kafka = append(w.Kafka, kgo.ClientID("brolga-work-"+host))
+	}
+	w.Registry = registryOf(renewal)
+
+	w.Monitor = worker.NewMonitor(w.Group, w.Topic, w.Workers, c.Env.Now)
+	if w.metrics != nil {
+		server, err := web.Listen(*w.metrics, web.Options{MaxConns: 64, WriteTimeout: 30 * time.Second})
+		if err != nil {
+			return fmt.Errorf("cannot serve --metrics-listener: %w", err)
+		}
+		defer server.Close()
+		server.Serve(context.Background(), web.CheckLoopbackHost([]string{w.metrics.Host}, "--metrics-listener", w.Monitor.Handler()))
+		w.Logf("Metrics are available at %s/metrics.", server.Address())
+	}
+
+	c.Env.WaitForSecondSignal()
+	w.Logf("Started %s of group %s for topic %s.", wording.Count(w.Workers, "worker"), w.Group, w.Topic)
+	defer context.AfterFunc(c.Context(), func() { w.Logf("Finishing the running jobs. A second signal releases them.") })()
+	err = worker.Run(c.Context(), c.Env.UntilGraceExpires(), w.Options)
+
+	totals := w.Monitor.Totals()
+	return errors.Join(err, c.Print(totals, func() {
+		if totals.Postponed > 0 {
+			c.Env.Outf("Postponements: %d.\n", totals.Postponed)
+		}
+		c.Env.Outf("Jobs: %d accepted, %d rejected, %d released, %d unconfirmed.\n",
+			totals.Accepted, totals.Rejected, totals.Released, totals.Unconfirmed)
+	}))
+}
+
+// registryOf implements worker.Options.Registry. It keeps the registry, and the schemas in its cache, until the settings change.
+func registryOf(renewal *native.Renewal) func() (*codec.Registry, error) {
+	var registry *codec.Registry
+	var madeFrom *native.Call
+	return func() (*codec.Registry, error) {
+		c := renewal.Latest()
+		if c == madeFrom {
+			return registry, nil
+		}
+
 		client, err := c.Registry()
 		if err == nil {
-			return codec.FromClient(c.Env.UntilGraceExpires(), client, c.Env.Now), nil
+			registry, madeFrom = codec.FromClient(c.Env.UntilGraceExpires(), client, c.Env.Now), c
+			return registry, nil
 		}
 		if isAbsent(err) {
 			err = nil
 		}
 		return nil, err
 	}
-	w.Logf = func(format string, args ...any) {
-		c.Env.Errln(c.Env.Now().UTC().Format(time.RFC3339) + " " + fmt.Sprintf(format, args...))
-	}
-
-	c.Env.WaitForSecondSignal()
-	w.Logf("Started %s of group %s for topic %s.", wording.Count(w.Workers, "worker"), w.Group, w.Topic)
-	defer context.AfterFunc(c.Context(), func() { w.Logf("Finishing the running jobs. A second signal releases them.") })()
-	totals, err := worker.Run(c.Context(), c.Env.UntilGraceExpires(), w.Options)
-
-	return errors.Join(err, c.Print(totals, func() {
-		c.Env.Outf("Jobs: %d accepted, %d rejected, %d released, %d unconfirmed.\n",
-			totals.Accepted, totals.Rejected, totals.Released, totals.Unconfirmed)
-	}))
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/service/registry/subjectcheck"
 )
 
 // Call is an invocation with its connection.
@@ -116,9 +117,20 @@ func Excludes(flag string, others ...string) func(*native.Call) error {
 	}
 }
 
-// Subjects is native.Call.Subjects on the command's connection.
+// Subjects asks the brokers whether the cluster has a subject for the keys or values of a topic. It returns "" if a registry was named,
+// or if the brokers are Apache Kafka. Unlike Registry, it needs no login to the registry.
 func (c Call) Subjects(topic string) adminapi.Subjects {
-	return c.Call.Subjects(c.Cluster.Kafka(), topic)
+	if c.HasRegistry() {
+		return ""
+	}
+
+	ctx, cancel := c.RequestContext()
+	defer cancel()
+	found, err := subjectcheck.Ask(ctx, c.Cluster.Kafka(), topic)
+	if err != nil {
+		return adminapi.UnknownSubjects
+	}
+	return found.Subjects
 }
 
 // Warn prints a warning on standard error.
