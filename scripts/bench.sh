@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
 # Runs one benchmark for make bench NAME=… ARGS="…". Use a quiet machine. go doc ./bench describes the method.
 #
-#   durable     measure fsync against os and Kafka, also on slow disks (make deps DEPS=clients, 25 minutes); ARGS="-pairs 3 produce"
-#   perf-test   compare brolga and Kafka under Kafka's Java perf tests (make deps DEPS=kafka, 17 minutes); ARGS="-dir /dev/shm"
+#   fleet       saturate one core of brolga and of Kafka with many clients (make deps DEPS=kafka, 12 minutes); ARGS="-pairs 3 keyed"
+#   network     the same with three replicas and a round trip of 1 to 2 ms (root, make deps DEPS=kafka, 8 minutes)
+#   catch-up    measure writers beside a consumer that reads from the disk (make deps DEPS=kafka, 8 minutes)
+#   durable     measure fsync with real clients and on slow disks (make deps DEPS=clients, 25 minutes); ARGS="-pairs 3 produce"
+#   perf-test   compare brolga and Kafka under Kafka's Java perf tests (make deps DEPS=kafka, 17 minutes); ARGS="-durability os"
 #   key-order   compare key order with a consumer group, and with and without a backlog (make deps DEPS=clients, 5 minutes)
 #   features    time each feature at two sizes (make deps DEPS="clients readers", 5 minutes); ARGS="-scale 4 consume apply"
-#   baseline    compare single operations with a minimal broker; ARGS="produce fetch-tail" selects by name or prefix
-#   kafka       the same with Apache Kafka (make deps); ARGS="-quick -report FILE produce startup"
+#   kafka       compare the startup time and idle memory with Kafka's (make deps DEPS=kafka, 2 minutes)
 #   workload    compare brolga and Kafka under real clients (45 minutes); ARGS="-report DIRECTORY -bootstrap-server HOST:PORT"
-#   scale       time a probe's writes while three nodes create, restart, expire and delete 50,000 partitions; ARGS="-partitions 10000"
-#   steady      chart latency, memory and descriptors of brolga and Kafka over 30 minutes each (make deps); ARGS="-report DIRECTORY"
-#   guard       fail if a benchmark has regressed against bench/guard/baseline.json
+#   guard       fail if brolga has become slower than the commit in bench/compare/baseline.txt (5 minutes)
 #   tiered      measure tiered storage against its targets and against Kafka (make deps DEPS="s3 kafka brokers")
 #   backup      measure backup and restore against their targets (make deps DEPS=s3)
 #   mirror      measure mirroring against its targets and against MirrorMaker 2 (make deps DEPS="kafka apps")
@@ -22,20 +22,15 @@ cd "$(dirname "$0")/.."
 . scripts/go-env.sh
 export BROLGA=$PWD/bin/brolga
 
-# program NAME PACKAGE ARGUMENT… builds and runs a benchmark program.
-program() {
-  go build -o "bin/$1" "$2"
-  "bin/$1" "${@:3}"
-}
-
 once() { go test -tags integration -p 1 -run '^$' -bench . -benchtime 1x -timeout 60m "$@"; }
 
 name=${1:-}
 [ $# = 0 ] || shift
 case $name in
-  baseline) program bench ./bench "$@" ;;
-  durable | features | perf-test | kafka | workload | scale | guard) program bench ./bench "$name" "$@" ;;
-  steady) program bench ./bench steady -report bin "$@" ;;
+  fleet | network | catch-up | durable | features | perf-test | kafka | workload | guard)
+    go build -o bin/bench ./bench
+    bin/bench "$name" "$@"
+    ;;
   tiered)
     once ./test/e2e/tiering ./internal/storage/remote/remotelog "$@"
     go test -run '^$' -bench Pointers -benchtime 1x ./internal/broker/controller

@@ -10,7 +10,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brolga-io/brolga/bench/load"
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
@@ -117,12 +116,11 @@ func (b *Cluster) StartNode(i int) error {
 	return err
 }
 
-// listenTimeout is the startup timeout. It is long because Kafka is slow to recover 10,000 partitions after kill -9.
+// listenTimeout is the startup timeout. It is long because several Kafka nodes may share one core.
 const listenTimeout = 5 * time.Minute
 
 // AwaitListening waits until the first node accepts connections.
 func (b *Cluster) AwaitListening() error {
-	// The interval is the resolution of the startup benchmarks.
 	return waittest.Poll(context.Background(), listenTimeout, time.Millisecond, func() error { return proctest.Connect(b.Addr) })
 }
 
@@ -144,19 +142,6 @@ func (k Kind) Use(dir string, f func(b *Cluster) error) error {
 	return errors.Join(err, b.Close())
 }
 
-// Restart starts a broker in an existing directory. It returns the broker and the time in seconds until the first
-// acknowledged record.
-func (k Kind) Restart(dir string) (*Cluster, float64, error) {
-	b, err := k.StartIn(dir)
-	if err != nil {
-		return nil, 0, err
-	}
-	if err := load.FirstAck(b.Addr, false); err != nil {
-		return nil, 0, b.KillAndJoin(err)
-	}
-	return b, time.Since(b.Started).Seconds(), nil
-}
-
 // Terminate signals the processes and waits for them to exit. It keeps their directory.
 func (b *Cluster) Terminate(s syscall.Signal) error {
 	var errs []error
@@ -171,7 +156,6 @@ func (b *Cluster) TerminateNode(i int, s syscall.Signal) error {
 	if b.processes[i] == nil {
 		return nil
 	}
-	// The baseline's followers exit by themselves when their leader does.
 	if err := b.processes[i].Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return err
 	}

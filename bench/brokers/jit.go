@@ -1,13 +1,18 @@
 package brokers
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 )
 
 // CPUWithoutJIT returns the CPU seconds that the brokers use while f runs, and separately those of a JVM's compiler
@@ -32,6 +37,26 @@ func (b *Cluster) ReniceCompilers(offset int) {
 	for thread := range b.compilerThreads() {
 		_ = unix.Setpriority(unix.PRIO_PROCESS, thread, nice+offset)
 	}
+}
+
+// MoveCompilers lets the JIT compiler threads of a JVM use only the idle time of the given CPUs. It waits until they have started.
+func (b *Cluster) MoveCompilers(ctx context.Context, cpus []int) error {
+	err := waittest.Poll(ctx, time.Minute, 20*time.Millisecond, func() error {
+		if len(b.compilerThreads()) < 2*len(b.Nodes) { // C1 and C2
+			return errors.New("failed to find the JIT compiler threads")
+		}
+		return nil
+	})
+
+	idle := unix.SchedAttr{Policy: unix.SCHED_IDLE} // even at the highest nice value, a thread delays others by milliseconds
+	var set unix.CPUSet
+	for _, cpu := range cpus {
+		set.Set(cpu)
+	}
+	for thread := range b.compilerThreads() {
+		err = errors.Join(err, unix.SchedSetaffinity(thread, &set), unix.SchedSetAttr(thread, &idle, 0))
+	}
+	return err
 }
 
 // compilerThreads returns the CPU seconds of each JIT compiler thread, by thread ID.

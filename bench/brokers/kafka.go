@@ -21,7 +21,7 @@ func jvmOptions() []string {
 // Kafka runs Apache Kafka from the JARs downloaded by scripts/deps.sh. As with brolga, each node is both broker and
 // controller.
 func Kafka(jars, logging string) Kind {
-	return Kind{Name: "kafka", nodes: 1, AutoCreates: true,
+	return Kind{Name: "kafka", nodes: 1,
 		prepare: func(at []Node) error { return formatKafka(jars, at) },
 		args: func(at []Node, i int) []string {
 			args := append([]string{"java"}, jvmOptions()...)

@@ -12,13 +12,12 @@ import (
 
 // Kind describes how to start one of the brokers under comparison.
 type Kind struct {
-	Name        string
-	nodes       int
-	partitions  int                   // of the topic; 0 means Partitions
-	prepare     func(at []Node) error // called once before the first start; may be nil
-	args        func(at []Node, i int) []string
-	tls         bool // add a TLS listener
-	AutoCreates bool // the topic is auto-created by a Metadata request instead of existing at startup
+	Name       string
+	nodes      int
+	partitions int                   // of the topic; 0 means Partitions
+	prepare    func(at []Node) error // called once before the first start; may be nil
+	args       func(at []Node, i int) []string
+	tls        bool // add a TLS listener
 }
 
 // WithNodes returns k configured as a cluster of the given size.
@@ -58,21 +57,10 @@ func (k Kind) WithOnFirst(overrides ...string) Kind {
 	return k
 }
 
-// Baseline runs the minimal broker of package baseline. self is the path of the bench command, which serves it.
-func Baseline(self string) Kind {
-	return Kind{Name: "baseline", nodes: 1, args: func(at []Node, i int) []string {
-		args := []string{self, "baseline", "-dir", at[i].Dir}
-		if i > 0 {
-			return append(args, "-leader", at[0].Addr, "-follower", strconv.Itoa(i))
-		}
-		return append(args, "-addr", at[0].Addr, "-followers", strconv.Itoa(len(at)-1))
-	}}
-}
-
 // Durability is a value of brolga's log.durability.
 type Durability string
 
-// The durability modes. OS matches Kafka's default and the baseline broker, which acknowledge a record before it is synced.
+// The durability modes. Fsync is the default. OS matches Kafka's default, which acknowledges a record before it is synced.
 const (
 	OS    Durability = "os"
 	Fsync Durability = "fsync"
@@ -80,7 +68,7 @@ const (
 
 // Brolga runs the given brolga binary. The durability is always explicit, because the default depends on the release.
 func Brolga(binary string, durability Durability) Kind {
-	k := Kind{Name: "brolga", nodes: 1, AutoCreates: true,
+	k := Kind{Name: "brolga", nodes: 1,
 		prepare: func(at []Node) error { return formatAll(binary, at) },
 		args: func(at []Node, i int) []string {
 			args := []string{binary, "server"}
@@ -158,11 +146,6 @@ func sharedSettings(nodes int) []string {
 		// measurement.
 		"log.segment.delete.delay.ms=500",
 	}
-}
-
-// WithDescriptors returns k with a limit on open files.
-func (k Kind) WithDescriptors(limit int) Kind {
-	return k.Wrapped([]string{"sh", "-c", fmt.Sprintf(`ulimit -n %d && exec "$@"`, limit), "sh"})
 }
 
 // OnCPU returns k confined to one logical CPU from its start, so that the Go runtime and the JVM size themselves for it.

@@ -3,8 +3,11 @@ package brokers
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -23,15 +26,20 @@ func (b *Cluster) AwaitReady() error {
 	if err := b.AwaitListening(); err != nil {
 		return err
 	}
-	if b.kind.AutoCreates {
-		return load.Create(b.Addr, b.partitions(), len(b.Nodes))
-	}
-	return load.Await(b.Addr, b.partitions())
+	return load.Create(b.Addr, b.partitions(), len(b.Nodes))
 }
 
 // RecreateTopic deletes and recreates the topic and waits until the old files are gone, so that every measurement
 // starts with the same page cache state.
 func (b *Cluster) RecreateTopic() error {
+	if err := b.DeleteTopic(load.Topic); err != nil {
+		return err
+	}
+	return load.Create(b.Addr, b.partitions(), len(b.Nodes))
+}
+
+// DeleteTopic deletes a topic and waits until its files are gone.
+func (b *Cluster) DeleteTopic(topic string) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr))
 	if err != nil {
 		return err
@@ -39,24 +47,31 @@ func (b *Cluster) RecreateTopic() error {
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	if _, err := kadm.NewClient(client).DeleteTopic(ctx, load.Topic); err != nil {
+	if _, err := kadm.NewClient(client).DeleteTopic(ctx, topic); err != nil {
 		return err
 	}
-	if err := b.awaitDeletion(); err != nil {
-		return err
-	}
-	return load.Create(b.Addr, b.partitions(), len(b.Nodes))
+	return b.awaitDeletion(topic)
 }
 
-func (b *Cluster) awaitDeletion() error {
+func (b *Cluster) awaitDeletion(topic string) error {
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		left := 0
 		for _, p := range b.Nodes {
-			names, err := filepath.Glob(filepath.Join(p.Dir, load.Topic+"-*"))
+			names, err := filepath.Glob(filepath.Join(p.Dir, topic+"-[0-9]*"))
 			if err != nil {
 				return err
 			}
 			left += len(names)
+
+			// brolga has closed the files of a renamed directory, but would remove them only at its next periodic check.
+			for _, name := range names {
+				if b.Name() == "brolga" && strings.HasSuffix(name, "-delete") {
+					err = errors.Join(err, os.RemoveAll(name))
+				}
+			}
+			if err != nil {
+				return err
+			}
 		}
 		if left == 0 {
 			return nil

@@ -11,9 +11,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// IdleFor is how long a broker is idle before its memory is measured.
-const IdleFor = time.Second
-
 // CPUOf returns the CPU seconds that the broker uses while f runs.
 func (b *Cluster) CPUOf(f func() error) (float64, error) {
 	before, err := b.cpu()
@@ -63,9 +60,6 @@ func (b *Cluster) RSS() (int, error) {
 	return pages * os.Getpagesize(), err
 }
 
-// PeakRSS returns the first process's peak RSS in bytes.
-func (b *Cluster) PeakRSS() (int, error) { return PeakRSSOf(b.pid()) }
-
 // PeakRSSOf returns a running process's peak RSS in bytes.
 func PeakRSSOf(pid int) (int, error) {
 	kb, err := processFigure(pid, "status", "VmHWM:")
@@ -81,6 +75,9 @@ func (b *Cluster) WrittenBytes() (sum int) {
 	return sum
 }
 
+// DiskReadBytes returns the bytes that the first process has read from a disk, as opposed to the page cache.
+func (b *Cluster) DiskReadBytes() (int, error) { return processFigure(b.pid(), "io", "read_bytes:") }
+
 // processFigure returns the number after a label in one of a process's files in /proc.
 func processFigure(pid int, file, label string) (int, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, file))
@@ -93,12 +90,6 @@ func processFigure(pid int, file, label string) (int, error) {
 		return 0, fmt.Errorf("failed to find %s in /proc/%d/%s", label, pid, file)
 	}
 	return strconv.Atoi(string(fields[0]))
-}
-
-// Descriptors returns the number of open files of the first process.
-func (b *Cluster) Descriptors() (int, error) {
-	entries, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", b.pid()))
-	return len(entries), err
 }
 
 func (b *Cluster) pid() int { return b.processes[0].Pid() }

@@ -42,5 +42,7 @@ const (
 func (v via) isPeer() bool { return v == kcat || v == duckDB || v == librdkafka || v == javaTool }
 
 func suites() []suite {
-	return []suite{recordSuite(), topicSuite(), partitionSuite(), groupSuite(), accessSuite(), schemaSuite(), queueSuite(), copySuite()}
+	return []suite{
+		recordSuite(), topicSuite(), partitionSuite(), groupSuite(), accessSuite(), schemaSuite(), queueSuite(), backlogSuite(), copySuite(),
+	}
 }

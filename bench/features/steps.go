@@ -28,6 +28,14 @@ func all(steps ...step) step {
 	}
 }
 
+// named replaces $NAME until the next row, so that steps can use what a suite's setup has created.
+func named(name string) step {
+	return func(t *trial) error {
+		t.variables["NAME"] = name
+		return nil
+	}
+}
+
 // forEach runs a step $N times, with $I counting from 0.
 func forEach(s step) step { return repeat(each, s) }
 

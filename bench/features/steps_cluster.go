@@ -100,7 +100,7 @@ func hasRead(group string, want amount) step {
 
 // startSource starts a single broker at $SOURCE, for mirrors to copy. Its CPU time is not counted.
 func startSource(t *trial) (err error) {
-	kind := brokers.Brolga(t.config.Brolga, brokers.OS).
+	kind := brokers.Brolga(t.config.Brolga, brokers.Fsync).
 		With("schema.registry.listener=none", "http.proxy.listener=none", "tables.listener=none", t.expand("tables.url=file://$HOME/unused"))
 	if t.source, err = kind.Start(t.dir); err != nil {
 		return err

@@ -23,11 +23,11 @@ func post(url, body string) step { return call(http.MethodPost, url, plainJSON, 
 
 // call sends a request, and prints the response.
 func call(method, url, contentType, body string) step {
-	return func(t *trial) error { return t.send(method, url, contentType, t.expand(body), t.output) }
+	return func(t *trial) error { return t.send(method, url, contentType, []byte(t.expand(body)), t.output) }
 }
 
-func (t *trial) send(method, url, contentType, body string, out io.Writer) error {
-	req, err := http.NewRequestWithContext(t.ctx, method, t.expand(url), strings.NewReader(body))
+func (t *trial) send(method, url, contentType string, body []byte, out io.Writer) error {
+	req, err := http.NewRequestWithContext(t.ctx, method, t.expand(url), bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -48,19 +48,35 @@ func (t *trial) send(method, url, contentType, body string, out io.Writer) error
 	return err
 }
 
-// postOrders posts the lines of orders.json, 100 in each request. wrap turns a line into an element of the array that replaces the %s
-// in body.
-func postOrders(url, contentType, body string, wrap func(line string) string) step {
+// writeRequests creates a file with the body of a request on each line, for up to perRequest lines of orders.json. wrap turns such a line
+// into an element of the array that replaces the %s in body.
+func writeRequests(perRequest int, body string, wrap func(line string) string) step {
 	return func(t *trial) error {
-		text, err := os.ReadFile(t.path("orders.json"))
+		orders, err := os.ReadFile(t.path("orders.json"))
 		if err != nil {
 			return err
 		}
-		for lines := range slices.Chunk(strings.Split(strings.TrimSpace(string(text)), "\n"), 100) {
+
+		var text []byte
+		for lines := range slices.Chunk(strings.Split(strings.TrimSpace(string(orders)), "\n"), perRequest) {
 			for i, line := range lines {
 				lines[i] = wrap(line)
 			}
-			if err := t.send(http.MethodPost, url, contentType, fmt.Sprintf(t.expand(body), strings.Join(lines, ",")), t.output); err != nil {
+			text = fmt.Appendf(text, body+"\n", strings.Join(lines, ","))
+		}
+		return os.WriteFile(t.path("requests"), text, 0o600)
+	}
+}
+
+// postRequests sends what writeRequests has written, one request at a time.
+func postRequests(url, contentType string) step {
+	return func(t *trial) error {
+		text, err := os.ReadFile(t.path("requests"))
+		if err != nil {
+			return err
+		}
+		for body := range bytes.Lines(text) {
+			if err := t.send(http.MethodPost, url, contentType, body, t.output); err != nil {
 				return err
 			}
 		}
@@ -85,7 +101,7 @@ func pollProxy(subscription string) step {
 	poll := func(t *trial) error {
 		for seen := 0; seen < t.size; {
 			var page bytes.Buffer
-			if err := t.send(http.MethodGet, instance+"/records", "", "", io.MultiWriter(&page, t.output)); err != nil {
+			if err := t.send(http.MethodGet, instance+"/records", "", nil, io.MultiWriter(&page, t.output)); err != nil {
 				return err
 			}
 			seen += bytes.Count(page.Bytes(), []byte(orderMark))

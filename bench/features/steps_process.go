@@ -10,7 +10,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -111,29 +110,37 @@ func follow(line string) step {
 	}
 }
 
-// handleJobs runs a worker until it has posted $N jobs to $HANDLER, and prints them.
-func handleJobs(line string) step {
-	return func(t *trial) error {
-		var jobs atomic.Int64
-		done := make(chan struct{})
-		handler := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-			io.Copy(t.output, r.Body)
-			if jobs.Add(1) == int64(t.size) {
-				close(done)
-			}
-		}))
-		defer handler.Close()
+// serveJob prints a job. It postpones those that contain the parameter postpone for an hour, and accepts the others.
+func (t *trial) serveJob(w http.ResponseWriter, r *http.Request) {
+	job, _ := io.ReadAll(r.Body)
+	t.output.Write(job)
+	if text := r.FormValue("postpone"); text != "" && bytes.Contains(job, []byte(text)) {
+		w.Header().Set("Retry-After", "3600")
+		w.WriteHeader(http.StatusTooManyRequests)
+	}
+}
 
-		t.variables["HANDLER"] = handler.URL
-		p, err := t.start(line, t.output)
+// work runs eight workers for the topic and the group $NAME, until their handler has printed a number of jobs. $HANDLER is serveJob.
+func work(handler string, jobs amount) step {
+	return func(t *trial) error {
+		server := httptest.NewServer(http.HandlerFunc(t.serveJob))
+		defer server.Close()
+		printed, err := os.Open(t.output.Name())
 		if err != nil {
 			return err
 		}
-		select {
-		case <-done:
-			p.Signal(syscall.SIGTERM)
-		case <-p.Done():
+		defer printed.Close()
+
+		t.variables["HANDLER"] = server.URL
+		p, err := t.start("brolga work $NAME $NAME --workers 8 "+handler, t.output)
+		if err != nil {
+			return err
 		}
+		for left := jobs(t.size); left > 0 && !p.AwaitExit(pollInterval); {
+			text, _ := io.ReadAll(printed)
+			left -= bytes.Count(text, []byte(orderMark))
+		}
+		p.Signal(syscall.SIGTERM)
 		return p.wait()
 	}
 }

@@ -6,8 +6,11 @@ import "slices"
 const (
 	bootstrap = " --bootstrap-server $BROKERS"
 	java      = "java org.apache.kafka.tools."
-	kcatRead  = "kcat -b $BROKERS -C -e -q -X fetch.wait.max.ms=10"
+	kcatRead  = "kcat -b $BROKERS -C -e -q"
 )
+
+// ordersPerBatch is about how many orders kcat sends in a request with its default settings, which allow a megabyte.
+const ordersPerBatch = 4000
 
 // recordSuite has one topic with many records.
 func recordSuite() suite {
@@ -57,14 +60,23 @@ func searchRows() []row {
 
 func produceRows() []row {
 	const producer = bootstrap + " --topic $NAME < orders.json"
+	const byHundreds = " -X batch.num.messages=100 -X max.in.flight=1"
 	topic, written := sh("brolga topic create $NAME"), holds("$NAME", each)
+	forConsole := func(perRequest int) step {
+		return all(topic, writeRequests(perRequest, `{"messages":[%s]}`, asTextValue))
+	}
+	forProxy := func(perRequest int) step { return all(topic, writeRequests(perRequest, `{"records":[%s]}`, asValue)) }
+	toConsole, toProxy := postRequests("$CONSOLE/topics/$NAME/messages", plainJSON), postRequests("$PROXY/topics/$NAME", proxyJSON)
 	return []row{
 		{"produce-lines", command, topic, sh("brolga produce $NAME < orders.json"), written},
 		{"produce-lines", tool, topic, sh("brolga kafka-console-producer" + producer), written},
-		{"produce-lines", console, topic, postOrders("$CONSOLE/topics/$NAME/messages", plainJSON, `{"messages":[%s]}`, asTextValue), written},
-		{"produce-lines", proxy, topic, postOrders("$PROXY/topics/$NAME", proxyJSON, `{"records":[%s]}`, asValue), written},
+		{"produce-lines", console, forConsole(ordersPerBatch), toConsole, written},
+		{"produce-lines", proxy, forProxy(ordersPerBatch), toProxy, written},
 		{"produce-lines", kcat, topic, sh("kcat -b $BROKERS -P -t $NAME < orders.json"), written},
 		{"produce-lines", javaTool, topic, sh(java + "ConsoleProducer" + producer), written},
+		{"produce-by-hundreds", console, forConsole(100), toConsole, written},
+		{"produce-by-hundreds", proxy, forProxy(100), toProxy, written},
+		{"produce-by-hundreds", kcat, topic, sh("kcat -b $BROKERS -P -t $NAME" + byHundreds + " < orders.json"), written},
 		{"produce-keyed", command, topic, sh("brolga produce $NAME --key-field customer < orders.json"), written},
 		{"produce-zstd", command, topic, sh("brolga produce $NAME --compression zstd < orders.json"), written},
 		{"produce-zstd", kcat, topic, sh("kcat -b $BROKERS -P -t $NAME -z zstd < orders.json"), written},
@@ -99,8 +111,8 @@ func formatRows() []row {
 	avro, filled := topic("avro"), all(topic("avro"), produce)
 	const avroTool = bootstrap + " --topic $NAME --property schema.registry.url=$REGISTRY"
 	return append(rows, []row{
-		{"produce-schema-avro", proxy, avro, postOrders("$PROXY/topics/$NAME", proxyAvro, `{"value_schema_id":1,"records":[%s]}`, asValue),
-			serialized},
+		{"produce-schema-avro", proxy, all(avro, writeRequests(ordersPerBatch, `{"value_schema_id":1,"records":[%s]}`, asValue)),
+			postRequests("$PROXY/topics/$NAME", proxyAvro), serialized},
 		{"produce-schema-avro", tool, avro,
 			sh("brolga kafka-avro-console-producer" + avroTool + " --property value.schema.file=order.avro < orders.json"), serialized},
 		{"consume-schema-avro", proxy, filled, get("$PROXY/topics/$NAME/records?follow=false"), decoded},

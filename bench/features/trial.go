@@ -102,7 +102,7 @@ func (t *trial) brokerKind(ports *proctest.Ports, settings []string) (brokers.Ki
 	t.variables["PROXY"] = "http://" + proxyAddr
 	t.variables["METRICS"] = "http://" + metricsAddr
 
-	kind := brokers.Brolga(t.config.Brolga, brokers.OS).WithNodes(3).With("default.replication.factor=3")
+	kind := brokers.Brolga(t.config.Brolga, brokers.Fsync).WithNodes(3).With("default.replication.factor=3")
 	for _, setting := range settings {
 		kind = kind.With(t.expand(setting))
 	}

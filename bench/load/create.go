@@ -1,83 +1,64 @@
 package load
 
-import (
-	"fmt"
-	"time"
-)
+import "fmt"
 
-// formTimeout is the time allowed for the brokers to form a cluster.
-const formTimeout = 30 * time.Second
-
-// Create creates the topic with the given replication factor and returns once it accepts writes. It retries until
-// enough brokers are registered and any previous topic of the same name has been deleted.
+// Create creates Topic with the default settings; see CreateTopic.
 func Create(addr string, partitions, replicas int) error {
+	return CreateTopic(addr, Topic, partitions, replicas, nil)
+}
+
+// CreateTopic creates a topic and returns once it is served. Every partition has replicas on brokers 1 through replicas, with broker 1
+// as the leader. It retries until enough brokers are registered and any previous topic of the same name has been deleted.
+func CreateTopic(addr, topic string, partitions, replicas int, settings map[string]string) error {
 	c, err := dialWithRetry(addr)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	for deadline := time.Now().Add(formTimeout); ; time.Sleep(10 * time.Millisecond) {
-		b, err := c.call(createRequest(partitions, replicas))
-		if err != nil {
-			return err
-		}
-		code := be.Uint16(b[4+4+4+2+len(Topic):])
-		if code == 0 {
-			break
-		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("CreateTopics failed with error code %d", int16(code))
-		}
-	}
-	return Await(addr, partitions)
-}
 
-// Await returns when every partition has accepted a record with acks=all.
-func Await(addr string, partitions int) error {
-	c, err := dial(addr)
+	err = c.retry(createRequest(topic, partitions, replicas, settings), func(r cursor) error {
+		r.skip(4 + 4 + 2 + len(topic))
+		if code := r.int16(); code != 0 {
+			return fmt.Errorf("CreateTopics failed with error code %d", code)
+		}
+		return nil
+	})
 	if err != nil {
 		return err
 	}
-	defer c.Close()
-	for p := range partitions {
-		if err := c.firstAck(p); err != nil {
-			return err
+	_, err = c.awaitEndOffsets(topic, partitions)
+	return err
+}
+
+// createRequest encodes CreateTopics version 2.
+func createRequest(topic string, partitions, replicas int, settings map[string]string) []byte {
+	b := appendString(appendInts(head(19, 2), 1), topic)
+	b = appendInts(append(b, 0xff, 0xff), -1, partitions) // the assignment determines the numbers of partitions and replicas
+	for partition := range partitions {
+		b = appendInts(b, partition, replicas)
+		for id := range replicas {
+			b = appendInts(b, id+1)
 		}
 	}
-	return nil
-}
 
-// firstAckTimeout is the time allowed after startup for the topic's partitions to get leaders.
-const firstAckTimeout = 3 * time.Minute
-
-// firstAck writes one record as soon as the partition accepts it.
-func (c *conn) firstAck(partition int) error {
-	return c.produceWithRetry(produceRequest(partition, All, Batch(1, 100)))
-}
-
-// produceWithRetry retries a Produce request until it succeeds.
-func (c *conn) produceWithRetry(request []byte) error {
-	for deadline := time.Now().Add(firstAckTimeout); ; {
-		err := c.produce(request)
-		if err == nil || time.Now().After(deadline) {
-			return err
-		}
-		time.Sleep(100 * time.Microsecond)
+	b = appendInts(b, len(settings))
+	for name, value := range settings {
+		b = appendString(appendString(b, name), value)
 	}
+	return seal(append(appendInts(b, 30_000), 0))
 }
 
-// FirstAck connects as soon as the broker is listening and returns when the first record is acknowledged. If auto is
-// set, it first sends a Metadata request to auto-create the topic.
-func FirstAck(addr string, auto bool) error {
+// FirstAck connects as soon as the broker is listening, lets it create Topic, and returns when it has acknowledged a record.
+func FirstAck(addr string) error {
 	c, err := dialWithRetry(addr)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	if auto {
-		if _, err := c.call(metadataRequest()); err != nil {
-			return err
-		}
+
+	metadata := seal(append(appendString(appendInts(head(3, 4), 1), Topic), 1)) // version 4, with automatic creation
+	if _, err := c.call(metadata); err != nil {
+		return err
 	}
-	return c.firstAck(0)
+	return c.retry(oneRecord(All, 100), func(r cursor) error { return checkProduced(r, 1) })
 }

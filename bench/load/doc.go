@@ -1,12 +1,12 @@
-// Package load generates load on a topic named bench, for any broker that supports Produce v9 and Fetch v11. It encodes
-// each request once and sends it repeatedly, so the client uses very little CPU and the measurements reflect the
-// broker. It is not a full client: it has no metadata discovery, general retry logic or fetch sessions.
+// Package load generates load for any broker that speaks Kafka's protocol. It writes the protocol directly and sends the same batch
+// again and again, so that it uses less CPU than the broker does. It is not a full client: it talks to one broker, which must lead all
+// partitions, and it neither joins groups nor retries a write.
 //
 // # Invariants
 //
-// Every response is checked. An error code aborts the run, and fetched data is parsed batch by batch.
+// Every response is checked. An error code fails a run, and so does a gap in the offsets or an acknowledged record that is not read.
 //
 // # Concurrency
 //
-// Each function starts its own goroutines and waits for them before returning.
+// A Fleet's consumers run until it is closed. Every other goroutine ends before the function that started it returns.
 package load

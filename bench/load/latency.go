@@ -55,21 +55,18 @@ func Paced(addr string, acks int16, perSecond, size, consumers int, d time.Durat
 		return l, err
 	}
 	defer echo.Close()
-	request := produceRequest(0, acks, Batch(1, size))
-	first, err := c.call(request)
-	if err == nil {
-		err = checkProduced(first)
-	}
+	ends, err := c.awaitEndOffsets(Topic, 1)
 	if err != nil {
 		return l, err
 	}
-	end := producedAt(first) + 1
+
+	request := oneRecord(acks, size)
 	arrivals := make([][]time.Time, consumers)
 	stop := make(chan struct{})
 	errs := make([]error, consumers+2)
 	var reading, sending sync.WaitGroup
 	for i := range consumers {
-		reading.Go(func() { arrivals[i], errs[i] = arrivalTimes(addr, end, stop) })
+		reading.Go(func() { arrivals[i], errs[i] = arrivalTimes(addr, ends, stop) })
 	}
 	time.Sleep(100 * time.Millisecond) // let all consumers start their first fetch
 	var due []time.Time
@@ -91,21 +88,20 @@ func Paced(addr string, acks int16, perSecond, size, consumers int, d time.Durat
 	return l, firstError(errs)
 }
 
-// arrivalTimes tails partition 0 from offset and returns the arrival time of each record.
-func arrivalTimes(addr string, offset int64, stop chan struct{}) (at []time.Time, err error) {
+// arrivalTimes tails partition 0 from the given offset and returns the arrival time of each record.
+func arrivalTimes(addr string, offsets []int64, stop chan struct{}) (at []time.Time, err error) {
 	c, err := dial(addr)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	for {
-		f, err := c.fetch(0, offset, 1<<20, 100)
+	for reader := newConsumer(c, Topic, offsets, 0, 1); ; {
+		records, _, err := reader.poll()
 		if err != nil {
 			return at, err
 		}
 		now := time.Now()
-		next := f.next(offset, nil)
-		for ; offset < next; offset++ {
+		for range records {
 			at = append(at, now)
 		}
 		select {
@@ -114,6 +110,18 @@ func arrivalTimes(addr string, offset int64, stop chan struct{}) (at []time.Time
 		default:
 		}
 	}
+}
+
+// Echoes times a round trip to a TCP echo server on the loopback address, a hundred times a second for d.
+func Echoes(d time.Duration) ([]time.Duration, error) {
+	echo, err := dialEcho()
+	if err != nil {
+		return nil, err
+	}
+	defer echo.Close()
+
+	times, _, err := pace(100, d, func() error { return roundTrip(echo, []byte{0}) })
+	return times, err
 }
 
 // dialEcho connects to a new TCP echo server, which exits when the connection closes.

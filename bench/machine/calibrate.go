@@ -9,20 +9,8 @@ import (
 
 // Calibration is a measurement of the machine's speed on fixed tasks.
 type Calibration struct {
-	EchoMicros float64 `json:"echoMicros"` // round-trip time of 100 bytes over TCP
-	CRCGBs     float64 `json:"crcGBs"`     // CRC-32C throughput on a 1 MiB buffer
-}
-
-// calibrationTolerance is the maximum relative difference between the calibrations taken around a pair of measurements.
-const calibrationTolerance = 0.15
-
-// Near reports whether two calibrations are within calibrationTolerance of each other.
-func (c Calibration) Near(d Calibration) bool {
-	return within(c.EchoMicros, d.EchoMicros) && within(c.CRCGBs, d.CRCGBs)
-}
-
-func within(x, y float64) bool {
-	return max(x, y) <= min(x, y)*(1+calibrationTolerance)
+	EchoMicros float64 // round-trip time of 100 bytes over TCP
+	CRCGBs     float64 // CRC-32C throughput on a 1 MiB buffer
 }
 
 // Calibrate measures the machine's speed, which takes about 300 ms. It returns the best of several short runs, because
@@ -46,7 +34,7 @@ func Calibrate() (Calibration, error) {
 	defer c.Close()
 	var best Calibration
 	for range 10 {
-		micros, err := echo(c, 1000)
+		micros, err := echo(c, 20*time.Millisecond)
 		if err != nil {
 			return best, err
 		}
@@ -58,10 +46,10 @@ func Calibrate() (Calibration, error) {
 	return best, nil
 }
 
-func echo(c net.Conn, rounds int) (micros float64, err error) {
+func echo(c net.Conn, d time.Duration) (micros float64, err error) {
 	var b [100]byte
-	begin := time.Now()
-	for range rounds {
+	begin, rounds := time.Now(), 0
+	for ; rounds == 0 || time.Since(begin) < d; rounds++ {
 		if _, err := c.Write(b[:]); err != nil {
 			return 0, err
 		}

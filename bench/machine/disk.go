@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 
@@ -38,6 +39,19 @@ func deviceUnder(dir string) (string, error) {
 		return "", fmt.Errorf("failed to examine %s: %w", dir, err)
 	}
 	return fmt.Sprintf("%d:%d", unix.Major(stat.Dev), unix.Minor(stat.Dev)), nil
+}
+
+// Evict removes the files that match a pattern from the page cache, except for their unwritten pages.
+func Evict(pattern string) error {
+	paths, err := filepath.Glob(pattern)
+	for _, path := range paths {
+		f, openErr := os.Open(path)
+		if openErr != nil {
+			return openErr
+		}
+		err = errors.Join(err, unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED), f.Close())
+	}
+	return err
 }
 
 // SyncFileSystem writes all cached changes of the file system that holds dir.

@@ -5,8 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-
-	"github.com/brolga-io/brolga/bench/brokers"
 )
 
 // Common holds the flags shared by the subcommands.
@@ -33,10 +31,4 @@ func (o *Common) Parse(args []string) error {
 		return fmt.Errorf("%w (run make build)", err)
 	}
 	return nil
-}
-
-// Kinds returns the baseline broker, and brolga with the same durability: log.durability=os.
-func (o *Common) Kinds() (baseline, brolga brokers.Kind, err error) {
-	self, err := os.Executable()
-	return brokers.Baseline(self), brokers.Brolga(o.Brolga, brokers.OS), err
 }

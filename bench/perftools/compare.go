@@ -26,6 +26,7 @@ type comparison struct {
 	tools        *Tools
 	compressions []string
 	warm         time.Duration
+	durability   string
 }
 
 // Run implements `bench perf-test`. It prints each result to standard error as it is measured, and the report to standard output.
@@ -57,9 +58,9 @@ func Run(args []string) error {
 	}
 
 	// Both brokers stay up, so that their runs can alternate. The one that is not being measured is idle.
-	r := &report{kafkaVersion: version, storage: storage, records: c.tools.Records, warm: c.warm}
+	r := &report{kafkaVersion: version, storage: storage, records: c.tools.Records, warm: c.warm, durability: c.durability}
 	kafkaKind := c.tools.OnItsCore(brokers.Kafka(c.kafka.Jars, c.kafka.Logging))
-	brolgaKind := c.tools.OnItsCore(brokers.Brolga(c.Brolga, brokers.OS).With("schema.registry.listener=none"))
+	brolgaKind := c.tools.OnItsCore(brokers.Brolga(c.Brolga, brokers.Durability(c.durability)).With("schema.registry.listener=none"))
 	err = kafkaKind.Use(dir, func(kafka *brokers.Cluster) error {
 		return brolgaKind.Use(dir, func(brolga *brokers.Cluster) error { return c.compare(ctx, brolga, kafka, r) })
 	})
@@ -75,6 +76,7 @@ func parseOptions(args []string) (*comparison, error) {
 	c := &comparison{Common: options.New("perf-test")}
 	c.kafka, c.tools = options.NewKafka(c.Flags), NewTools(c.Flags)
 	c.Flags.DurationVar(&c.warm, "warm", 3*time.Minute, "minimum duration of Kafka's warm-up")
+	c.Flags.StringVar(&c.durability, "durability", string(brokers.Fsync), "brolga's log.durability")
 	compressions := c.Flags.String("compression", "none,lz4,zstd", "values of the producer's compression.type to measure")
 	if err := c.Parse(args); err != nil {
 		return nil, err

@@ -31,6 +31,7 @@ func (r result) String() string {
 
 // report holds the results of `bench perf-test` and the conditions under which they were measured.
 type report struct {
+	durability            string // of brolga
 	kafkaVersion, storage string
 	records               int
 	warm                  time.Duration
@@ -43,7 +44,8 @@ type report struct {
 // String returns the report as Markdown.
 func (r *report) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "brolga (log.durability=os) and Apache Kafka %s on %s, with the data %s.\n", r.kafkaVersion, machine.Describe(), r.storage)
+	fmt.Fprintf(&b, "brolga (log.durability=%s) and Apache Kafka %s on %s, with the data %s.\n",
+		r.durability, r.kafkaVersion, machine.Describe(), r.storage)
 	fmt.Fprintf(&b, "The broker has one core to itself, and Kafka warmed up for at least %v.\n", r.warm)
 	fmt.Fprintf(&b, "Each run has %s JSON records of 1 KB in %d partitions, with acks=all.\n",
 		figures.Rounded(float64(r.records)), brokers.Partitions)

@@ -3,7 +3,6 @@ package perftools
 import (
 	"bytes"
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -48,17 +47,10 @@ func (t *Tools) Prepare(dir string) error {
 	if _, err := os.Stat(t.jars); err != nil {
 		return fmt.Errorf("failed to find Kafka's tools: %w (run make deps DEPS=kafka)", err)
 	}
-	cores, err := machine.Cores()
-	if err != nil {
+	var err error
+	if t.brokerCPU, t.cpus, err = machine.DivideCores(); err != nil {
 		return err
 	}
-	if len(cores) < 2 {
-		return errors.New("at least two physical cores are required: one for the broker and one for the clients")
-	}
-
-	// Any other hardware threads of the broker's core stay unused.
-	last := len(cores) - 1
-	t.cpus, t.brokerCPU = slices.Concat(cores[:last]...), cores[last][0]
 
 	t.payloadFile = filepath.Join(dir, "records.json")
 	return os.WriteFile(t.payloadFile, bytes.Join(workload.Documents(), []byte("\n")), 0o600)
