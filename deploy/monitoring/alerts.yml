@@ -83,12 +83,30 @@ groups:
           description: "Check the broker's log for the I/O error, repair or replace the disk, and restart the broker."
           runbook: "docs/operate/runbook.md#kafkalogdirectoryoffline"
 
+      # The node has exited by then, so the other brokers report this.
+      - alert: BrolgaDiskFailed
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="disk_failed"}) > 0
+        labels: {severity: critical, finding: disk_failed}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: {{ $value }} brokers have shut down because a disk has failed"
+          description: "Run brolga doctor for the broker and the error. Repair or replace the disk before you start the broker."
+          runbook: "docs/operate/runbook.md#brolgadiskfailed"
+
+      - alert: BrolgaDiskUnresponsive
+        expr: brolga_health_finding{finding="disk_unresponsive"} > 0
+        for: 1m
+        labels: {severity: critical, finding: disk_unresponsive}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: A disk on {{ $labels.instance }} is unresponsive"
+          description: "Check the volume, the path to it and the kernel's log. A restart will not help."
+          runbook: "docs/operate/runbook.md#brolgadiskunresponsive"
+
       - alert: BrolgaDiskFull
         expr: brolga_health_finding{finding="disk_full"} > 0
         labels: {severity: critical, finding: disk_full}
         annotations:
           summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: A disk on {{ $labels.instance }} is full, and produce requests are rejected"
-          description: "Delete topics, reduce their retention or enlarge the disk."
+          description: "Delete topics, reduce their retention or enlarge the disk. If it has free bytes, check its inodes and quotas."
           runbook: "docs/operate/runbook.md#brolgadiskfull"
 
       - alert: KafkaPartitionsOffline
@@ -171,6 +189,42 @@ groups:
           summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: {{ $labels.instance }} cannot access the object store"
           description: "Run brolga storage check. Local disks fill up until the store is available again."
           runbook: "docs/operate/runbook.md#brolgastorageunavailable"
+
+      - alert: BrolgaDiskSlow
+        expr: brolga_health_finding{finding="disk_slow"} > 0
+        for: 1m
+        labels: {severity: warning, finding: disk_slow}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: A disk on {{ $labels.instance }} is slow"
+          description: "Writes with acks=all wait for it. Check the volume for exhausted IOPS or burst credits, and for other programs that use it."
+          runbook: "docs/operate/runbook.md#brolgadiskslow"
+
+      - alert: BrolgaBrokerFlapping
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="broker_flapping"}) > 0
+        labels: {severity: warning, finding: broker_flapping}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: {{ $value }} brokers keep leaving the cluster"
+          description: "Run brolga doctor for the broker. Look for a disk that stalls, pauses, crashes and packet loss."
+          runbook: "docs/operate/runbook.md#brolgabrokerflapping"
+
+      - alert: BrolgaFollowerSlow
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="follower_slow"}) > 0
+        for: 1m
+        labels: {severity: warning, finding: follower_slow}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: Writes with acks=all are waiting for a slow follower"
+          description: "Run brolga doctor for the broker. Check it for pauses, CPU limits, a slow disk and a slow network."
+          runbook: "docs/operate/runbook.md#brolgafollowerslow"
+
+      # A node cannot judge its own clock, so this compares it with that of Prometheus. The node reads it at some time during the scrape.
+      - alert: BrolgaClockSkew
+        expr: abs(brolga_server_time_seconds - timestamp(brolga_server_time_seconds)) > on (cluster, namespace, service, job, instance) (scrape_duration_seconds + 2)
+        for: 1m
+        labels: {severity: warning, finding: clock_skew}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: The clock of {{ $labels.instance }} differs from that of Prometheus by {{ $value | humanizeDuration }}"
+          description: "Synchronize the clocks. If all nodes have this alert, check the clock of Prometheus."
+          runbook: "docs/operate/runbook.md#brolgaclockskew"
 
       - alert: KafkaControllerDown
         expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="controller_down"}) > 0 unless on (cluster, namespace, service, job) (up{job="brolga"} == 1 unless up{job="brolga"} offset 1m == 1 unless changes(up{job="brolga"}[30m]) > 6 unless on (cluster, namespace, service, job) ALERTS{alertname="KafkaControllerDown",alertstate="firing"})

@@ -47,6 +47,7 @@ nav:
           - Consumer groups and Kafka Streams: use/consumer-groups.md
           - Share groups (queues): use/share-groups.md
           - Queue workers: use/workers.md
+          - Single jobs: use/jobs.md
           - Transactions: use/transactions.md
           - Retention and compaction: use/retention.md
           - Brokers in tests: use/embedded.md

@@ -169,6 +169,7 @@ func notRun() map[string]string {
 		"logout": none, "removeCluster": none, "controlTail": none, "saveSearch": none, "removeSearch": none, "testNotification": none,
 		"getMessagesCommand": "see compareRecords", "planBalancing": "it has the command of startBalancing",
 		"getOverview": "see TestDemo", "controlLab": "see TestDemo", "controlDemo": "see TestDemo",
+		"retryJobs": "see TestJobsTab", "skipJobs": "see TestJobsTab",
 		"addCluster":      "its command starts another console",
 		"changeBalancing": "it needs an operation that is still running", "finishRestore": "it needs a restored cluster",
 		"listMirrors":         "it needs a source cluster",

@@ -17,7 +17,7 @@ import (
 )
 
 func roundTrip(s shell) {
-	s.run("brolga topic create from to -p 2 -c max.message.bytes=9000000")
+	s.run("brolga topic create from to -p 2 -c max.message.bytes=9000000 -c retention.ms=-1")
 	var want []*kgo.Record
 	for i, b := range [][]byte{
 		nil, {}, []byte("null"), []byte("{ \"a\": 1.0 }\r\n"), {0xff, 0xfe, 0}, {0, 0, 0, 7}, {0x81, 0xa1, 'a', 0xcd, 0, 1},
@@ -50,7 +50,8 @@ func producing(s shell) {
 	s.run("brolga topic create small -c max.message.bytes=20000; brolga topic create keyed -p 7")
 	s.run("seq 9 | brolga produce small --dry-run; seq 50000 | brolga produce small; brolga consume small | cmp - <(seq 50000)")
 	s.exits(141, "brolga consume small | head -1", "^1$")
-	s.exits(1, `printf 'a\nb\n%030000d\nc\n' 0 | brolga produce small`, "2 records written.*line 3.*max.message.bytes")
+	s.exits(1, `printf 'a\nb\n%s\nc\n' "$(head -c 30000 /dev/urandom | base64 -w0)" | brolga produce small`,
+		"2 records written.*line 3.*max.message.bytes")
 	s.exits(1, `printf 'k:\nbad\nk:w\n' | brolga produce small --key-separator :`, "1 record written.*line 2")
 	s.run("brolga produce small -k gone --tombstone -H a=b=c,d --compression zstd")
 	s.prints(`brolga consume small --tail 4 --format '%k=%v%h{;%k:%v}\n'`, "null=a null=b k= gone=null;a:b=c,d")
@@ -75,7 +76,7 @@ func producing(s shell) {
 func ranges(s shell) {
 	s.run(`brolga topic create ranges -p 2
 		printf '{"partition":%d,"value":%d,"timestamp":170000000000%d}\n' 0 1 1  0 5 5  0 2 2  0 7 7  1 3 3  1 6 6 |
-			brolga produce ranges --input json`)
+			brolga produce ranges --input json --allow-expired`)
 	for flags, want := range map[string]string{
 		"": "1 3 5 2 6 7", "-p 1": "3 6", "-n 2": "1 3", "--tail 2": "6 7", "--tail 0": "", "--tail 99 -p 1": "3 6",
 		"-o 1 --until-offset 3": "5 2 6", "--until-offset 0": "", "--since 1700000000005": "5 6 7", "--until 1700000000003": "1 2",

@@ -12,6 +12,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -94,6 +95,7 @@ func serveJobs(t *testing.T, address string) (next func() call) {
 		calls <- call{string(body), r.Header, status, r.Context().Done()}
 		select {
 		case code := <-status:
+			w.Header().Set("Retry-After", "1")
 			w.WriteHeader(code)
 		case <-r.Context().Done():
 		}
@@ -143,6 +145,7 @@ func TestWorkPostsJobsAndActsOnTheStatus(t *testing.T) {
 
 	first := next()
 	printed := strings.TrimSuffix(s.run("brolga consume jobs --json --nested"), "}\n")
+	printed = regexp.MustCompile(`"valueOriginal":{.*?},`).ReplaceAllString(printed, "")
 	if want := printed + `,"group":"g","deliveryCount":1}` + "\n"; first.body != want {
 		t.Errorf("the job is %s, want %s", first.body, want)
 	}
@@ -173,29 +176,99 @@ func TestWorkPostsJobsAndActsOnTheStatus(t *testing.T) {
 	}
 }
 
+// spared matches the log of a job that keeps its attempts.
+func spared() string {
+	if harness.Kafka() {
+		return "waits for the end of an outage"
+	}
+	return "is postponed"
+}
+
 func TestWorkUsesNoAttemptsDuringAnOutage(t *testing.T) {
 	s, address := startJobs(t), freeAddress(t)
 	s.run("brolga group alter g --set share.record.lock.duration.ms=4s")
 	w := s.work("g jobs --post http://" + address)
 	w.await(w.Stderr, "Started")
 	s.run("brolga produce jobs --value a")
-	w.await(w.Stderr, "outage: failed to connect")
+	w.await(w.Stderr, "Offset 0 of partition 0 .* "+spared()+": failed to connect")
 
 	next := serveJobs(t, address)
-	for _, status := range []int{302, 401, 429, 503, 503, 200} { // the backoff outlasts the lock
+	for _, status := range []int{302, 401, 429, 503, 200} { // the waits outlast the lock
 		next().is(t, "a", 1).respond <- status
 	}
 	w.stop(1, 0, 0, 0)
 
-	// A stop does not wait for the end of an outage, and the idle workers do not take the job that it releases.
-	if !harness.Kafka() {
-		s.run("brolga group alter g --set share.retry.backoff.ms=0")
-	}
+	// A stop does not wait for the end of an outage. On Kafka, it releases the job, which the idle workers do not take.
 	w = s.work("g jobs --workers 8 --post http://" + freeAddress(t))
 	s.soonExits(0, `brolga group describe g --json | grep -c '"partitions"'`, "^8$")
 	s.run("brolga produce jobs --value b")
-	w.await(w.Stderr, "Offset 1 .* outage")
-	w.stop(0, 0, 1, 0)
+	w.await(w.Stderr, "Offset 1 .* "+spared())
+	if harness.Kafka() {
+		w.stop(0, 0, 1, 0)
+	} else {
+		w.stop(0, 0, 0, 0)
+	}
+}
+
+func TestWorkPassesThrottledJobsAndCanBeWatched(t *testing.T) {
+	if harness.Kafka() {
+		t.Skip("Kafka cannot postpone a job")
+	}
+	s, address, metrics := startJobs(t), freeAddress(t), "http://"+freeAddress(t)
+	s.run(`printf 'limited\nfine\n' | brolga produce jobs; echo 'X-Token: old' > headers`)
+	next := serveJobs(t, address)
+	w := s.work("g jobs --from-beginning --header-file headers --metrics-listener " + metrics + " --post http://" + address)
+
+	calls := map[string]int{}
+	for calls["fine"] == 0 || calls["limited"] < 3 {
+		c := next()
+		value := regexp.MustCompile(`"value":"(\w+)"`).FindStringSubmatch(c.body)[1]
+		calls[value]++
+		c.is(t, value, 1).respond <- map[string]int{"limited": 429, "fine": 200}[value]
+	}
+	s.run(": > headers")
+	waittest.Until(t, "the empty file is noticed", func() bool {
+		c := next()
+		c.respond <- 429
+		if c.header.Get("X-Token") != "old" {
+			t.Error("a call lacks the header")
+		}
+		return strings.Contains(w.Stderr.String(), "headers is empty")
+	})
+	s.run("echo 'X-Token: new' > headers")
+	waittest.Until(t, "a call has the new header", func() bool {
+		c := next()
+		c.respond <- 429
+		return c.header.Get("X-Token") == "new"
+	})
+
+	for path, want := range map[string]string{"/healthz": "ok", "/metrics": `result="accepted",topic="jobs"} 1`} {
+		resp, err := http.Get(metrics + path)
+		s.check(err)
+		body, _ := io.ReadAll(resp.Body)
+		resp.Body.Close()
+		if !strings.Contains(string(body), want) {
+			t.Errorf("%s lacks %s: %s", path, want, body)
+		}
+	}
+	host, _ := os.Hostname()
+	s.soonExits(0, "brolga group describe g", "brolga-work-"+regexp.QuoteMeta(host))
+	if n := strings.Count(w.Stderr.String(), "is postponed"); n != 1 {
+		t.Errorf("%d postponements were logged, want only the first", n)
+	}
+}
+
+func TestWorkFinishesItsJobAfterAHangupAndWithoutRenewals(t *testing.T) {
+	s := startJobs(t)
+	s.run("brolga produce jobs --value a; brolga group alter g --set share.renew.acknowledge.enable=false")
+	w := s.work(`g jobs --from-beginning -- sh -c 'echo running; sleep 3'`)
+	w.await(w.Stdout, "running")
+	if signal.Ignored(syscall.SIGHUP) { // the command has inherited that
+		w.stop(1, 0, 0, 0)
+		return
+	}
+	w.Signal(syscall.SIGHUP)
+	w.ends(1, 0, 0, 0)
 }
 
 func TestWorkRunsALongJobOnceAndHoldsNoOther(t *testing.T) {
@@ -397,8 +470,8 @@ func TestWorkDecodesWithTheRegistryAndOutlastsItsOutage(t *testing.T) {
 		brolga produce jobs --value '{"n": 10000}' # has the size of a long
 		printf '\0\0\0\0\x63private' > unknown; brolga produce jobs --raw --value-file unknown`)
 
-	w := s.work("g jobs --from-beginning --registry http://" + relayed + " -- cat")
-	w.await(w.Stderr, "Offset 0 .* outage")
+	w := s.work("g jobs --from-beginning --value-deserializer schema --registry http://" + relayed + " -- cat")
+	w.await(w.Stderr, "Offset 0 .* is postponed")
 	listener, err := net.Listen("tcp", relayed)
 	s.check(err)
 	t.Cleanup(func() { listener.Close() })
@@ -409,7 +482,7 @@ func TestWorkDecodesWithTheRegistryAndOutlastsItsOutage(t *testing.T) {
 	w.stop(1, 0, 2, 0)
 
 	w = s.work("own jobs --from-beginning -- cat")
-	w.await(w.Stdout, `"value":{"n":10000},`)
+	w.await(w.Stdout, `"value":{"n":10000},"headers".*\n.*"offset":1,.*"valueEncoding":"base64"`)
 	w = s.work("raw jobs --from-beginning --raw -- cat")
 	w.await(w.Stdout, `"offset":1,.*"valueEncoding":"base64"`)
 }
@@ -418,7 +491,10 @@ func TestWorkGivesAJobOfAnyPartitionToAnIdleWorker(t *testing.T) {
 	s, address := startJobs(t), freeAddress(t)
 	s.run("brolga topic create many -p 3")
 	next := serveJobs(t, address)
-	w := s.work("g many --workers 3 --post http://" + address)
+	var processes []runningWork
+	for range 3 {
+		processes = append(processes, s.work("g many --post http://"+address))
+	}
 	members := `"$BINARY" share-groups --bootstrap-server ` + s.address + ` --describe --group g --members`
 	s.soonExits(0, members+` | grep -cE 'many:[0-9]( |$)'`, "^3$")
 
@@ -431,7 +507,9 @@ func TestWorkGivesAJobOfAnyPartitionToAnIdleWorker(t *testing.T) {
 	for _, c := range running {
 		c.respond <- 200
 	}
-	w.stop(3, 0, 0, 0)
+	for _, w := range processes {
+		w.stop(1, 0, 0, 0)
+	}
 	other.stop(0, 0, 0, 0)
 }
 

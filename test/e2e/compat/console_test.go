@@ -93,10 +93,7 @@ func TestConsole(t *testing.T) {
 	if len(page.Messages) != 20 || page.Messages[0].Compression != "zstd" {
 		t.Errorf("%d messages", len(page.Messages))
 	}
-	topic := request[manage.Topic](a, "GET", "topics/mytopic", nil)
-	if topic.Records != 20 {
-		t.Errorf("the topic has %d records, want 20", topic.Records)
-	}
+	topic := topicWithRecords(a, 20)
 	if topic.ReplicationFactor != 1 {
 		t.Errorf("the replication factor is %d, want 1", topic.ReplicationFactor)
 	}
@@ -110,13 +107,24 @@ func TestConsole(t *testing.T) {
 	t.Run("configs", func(t *testing.T) { consoleConfigs(t, a) })
 	t.Run("cluster", func(t *testing.T) { consoleCluster(t, a) })
 	request[manage.DeletedRecords](a, "POST", "topics/mytopic/purge", nil)
-	if topic := request[manage.Topic](a, "GET", "topics/mytopic", nil); topic.Records != 0 {
-		t.Errorf("after purging there are %d records", topic.Records)
-	}
+	topicWithRecords(a, 0)
 	request[jsontype.Done](a, "DELETE", "topics/mytopic", nil)
 	if page := request[view.TopicPage](a, "GET", "topics", nil); page.Total != 0 {
 		t.Errorf("after deletion: got %+v", page.Topics)
 	}
+}
+
+// topicWithRecords returns mytopic once it has a number of records. If the broker is slow, the console answers from its last sample.
+func topicWithRecords(a *api, want int64) (topic manage.Topic) {
+	a.t.Helper()
+	waittest.Eventually(a.t, func() error {
+		topic = request[manage.Topic](a, "GET", "topics/mytopic", nil)
+		if int64(topic.Records) != want {
+			return fmt.Errorf("the topic has %d records, want %d", topic.Records, want)
+		}
+		return nil
+	})
+	return topic
 }
 
 func consoleGroup(t *testing.T, a *api, b *harness.Broker) {

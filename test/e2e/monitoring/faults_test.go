@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -28,6 +29,8 @@ import (
 	"github.com/brolga-io/brolga/internal/model/auth/authtest"
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
+	"github.com/brolga-io/brolga/test/fault/torture/faults"
 	"github.com/brolga-io/brolga/test/framework/fleet"
 	"github.com/brolga-io/brolga/test/framework/harness"
 )
@@ -280,6 +283,56 @@ func TestAlertsForDisks(t *testing.T) {
 	s.write(n.Dir+"/second/meta.properties", "\x00")
 	s.restart(n, fmt.Sprint("log.dir.reserve.bytes=", 2*usable))
 	s.fires("BrolgaDiskFull", "BrolgaDiskFillingUp", "KafkaLogDirectoryOffline")
+}
+
+// restartWithFaults restarts a node with a binary that can inject faults, and lets it see its real disk.
+func (s *site) restartWithFaults(n *fleet.Node) faults.Control {
+	dir, err := os.MkdirTemp("", "faults") // the path of TempDir can be too long for a socket
+	s.must(err)
+	s.Cleanup(func() { os.RemoveAll(dir) })
+	build := exec.CommandContext(s.Context(), "go", "build", "-tags", "faults", "-o", dir+"/brolga", "./cmd/brolga")
+	build.Dir = harness.Root(s)
+	if out, err := build.CombinedOutput(); err != nil {
+		s.Fatalf("%v\n%s", err, out)
+	}
+
+	control := faults.Control{Socket: dir + "/socket"}
+	s.Server = harness.Server{Binary: dir + "/brolga", Env: []string{faults.Variable + "=" + control.Socket, diskspace.FakeVariable + "="}}
+	s.restart(n)
+	waittest.Eventually(s, func() error { return control.SetClock(0) })
+	s.AwaitBrokers(s, len(s.Addresses()))
+	return control
+}
+
+func TestAlertsForAFailingMachine(t *testing.T) {
+	s := alertSite(t, 3)
+	s.start()
+	s.brolga("topics --create --topic t --replica-assignment 1:2:3")
+	s.watch()
+	control := s.restartWithFaults(s.Node(2))
+	broker := s.direct(s.Node(1))
+	s.every(200*time.Millisecond, func() {
+		_, _ = broker.Request(t.Context(), produceRequest("t", 5000)) // the alerts are the result
+	})
+
+	s.must(control.SetClock(20 * time.Minute))
+	s.fires("BrolgaClockSkew")
+	s.must(control.SetClock(0))
+
+	s.must(control.SetDiskFault(faults.Disk{Operations: "sync", How: "1s", Part: "all"}))
+	s.firesWithin(3*time.Minute, "BrolgaDiskSlow", "BrolgaFollowerSlow")
+
+	for range 3 {
+		s.must(control.SetDiskFault(faults.Disk{Operations: "sync", How: "hang", Part: "data"}))
+		s.fires("BrolgaDiskUnresponsive")
+		_, err := control.ClearDiskFault()
+		s.must(err)
+		s.await(`up unless on () ALERTS{alertname=~"BrolgaDiskUnresponsive|KafkaBrokerFenced|KafkaPartitionsUnderReplicated"}`, time.Minute)
+	}
+	s.fires("BrolgaBrokerFlapping")
+
+	s.must(control.SetDiskFault(faults.Disk{Operations: "sync", How: "EIO", Part: "data"}))
+	s.fires("BrolgaDiskFailed")
 }
 
 func TestAlertForMemoryLimit(t *testing.T) {

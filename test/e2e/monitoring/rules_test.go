@@ -128,6 +128,13 @@ func TestRulesOnSyntheticSeries(t *testing.T) {
 			input:  []object{up, prod(1, "up", "1x4 0x50"), prod(0, finding("broker_down"), "0x50")},
 			alerts: "KafkaNodeUnreachable warning",
 		},
+		"a clock is ahead": {
+			input:  []object{up, prod(0, "brolga_server_time_seconds", "1200+30x50"), prod(0, "scrape_duration_seconds", "0.1x50")},
+			alerts: "BrolgaClockSkew warning",
+		},
+		"a slow scrape is not a wrong clock": {
+			input: []object{up, prod(0, "brolga_server_time_seconds", "8+30x50"), prod(0, "scrape_duration_seconds", "9x50")},
+		},
 		"a long reassignment": {input: []object{
 			up, prod(0, finding("under_replicated"), "5x50"), prod(0, "kafka_server_replicamanager_underreplicatedpartitions", "0x50"),
 		}},

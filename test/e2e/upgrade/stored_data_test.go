@@ -244,13 +244,18 @@ func (n archive) expectPolled(client *kgo.Client, want []string) {
 // expectTable waits until DuckDB finds each of the first count orders in the table exactly once.
 func (n archive) expectTable(count int) {
 	n.Helper()
+	n.expectQuery("SELECT count(*), count(DISTINCT id) FILTER (id = kafka_offset)", fmt.Sprintf("| %d | %d |\n", count, count))
+}
+
+// expectQuery waits until DuckDB prints want for a selection from the table of orders.
+func (n archive) expectQuery(selection, want string) {
+	n.Helper()
 	python := filepath.Join(harness.Root(n.T), "test", "e2e", "tables", "python")
 	if _, err := os.Stat(filepath.Join(python, "venv", "bin", "python")); err != nil {
 		harness.FailMissing(n.T, "DuckDB (make deps DEPS=readers)")
 	}
 	query := "ATTACH '' AS lake (TYPE iceberg, ENDPOINT '" + n.catalog + "', AUTHORIZATION_TYPE 'none');" +
-		"SELECT count(*), count(DISTINCT id) FILTER (id = kafka_offset) FROM lake.kafka.orders;"
-	want := fmt.Sprintf("| %d | %d |\n", count, count)
+		selection + " FROM lake.kafka.orders;"
 
 	waittest.Eventually(n.T, func() error {
 		cmd := exec.CommandContext(n.Context(), filepath.Join(python, "venv", "bin", "python"), filepath.Join(python, "sql.py"))

@@ -92,9 +92,13 @@ func (h *healthObserver) awaitMetric(m *Member, name health.Name) {
 // problems returns an error if the console or a node has a finding.
 func (h *healthObserver) problems() error { return h.problemsExcept() }
 
-// problemsExcept is like problems, but leaves the named notices to the caller.
-func (h *healthObserver) problemsExcept(notices ...health.Name) error {
-	if r := h.report(); !strings.HasPrefix(r.Summary, fmt.Sprintf("Healthy: %d brokers", len(h.c.Members))) {
+// problemsExcept is like problems, but leaves the named findings to the caller.
+func (h *healthObserver) problemsExcept(expected ...health.Name) error {
+	r := h.report()
+	warnings := slices.DeleteFunc(slices.Clone(r.Findings), func(f health.Finding) bool { return f.Severity == health.Notice })
+	unexpected := func(f health.Finding) bool { return !slices.Contains(expected, f.Name) }
+	onlyExpected := len(warnings) > 0 && !slices.ContainsFunc(warnings, unexpected)
+	if !onlyExpected && !strings.HasPrefix(r.Summary, fmt.Sprintf("Healthy: %d brokers", len(h.c.Members))) {
 		return fmt.Errorf("console: %s %+v", r.Summary, r.Findings)
 	}
 	for _, m := range h.c.Members {
@@ -102,7 +106,7 @@ func (h *healthObserver) problemsExcept(notices ...health.Name) error {
 			return fmt.Errorf("node %d has not started", m.ID)
 		}
 		for _, finding := range m.Node().Health().Findings {
-			if !slices.Contains(notices, finding.Name) {
+			if unexpected(finding) {
 				return fmt.Errorf("node %d: %+v", m.ID, finding)
 			}
 		}

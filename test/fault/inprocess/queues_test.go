@@ -153,7 +153,7 @@ func TestWaitingIsNotAStall(t *testing.T) {
 	runObserved(t, smallShareState, func(c *Cluster, h *healthObserver) {
 		c.CreateTopic("jobs", 1)
 		c.configureQueue("delayed", "share.delivery.delay.ms=150000", "lag.warning.ms=60000")
-		c.configureQueue("poisoned", "share.retry.backoff.ms=200000", "share.partition.max.record.locks=100", "lag.warning.ms=60000")
+		c.configureQueue("poisoned", "share.retry.backoff.ms=200000", "share.partition.max.record.locks=100") // within its limit
 		producer := c.Client(kgo.DisableIdempotentWrite())
 		defer repeat(time.Second, func(ctx context.Context) { producer.Produce(ctx, &kgo.Record{Topic: "jobs"}, nil) })()
 		defer c.runWorker("poisoned", "jobs", func(r *kgo.Record) bool { return r.Offset%50 != 0 })()

@@ -1,7 +1,7 @@
 // Tests a share group with the default settings, whose three records have run out of attempts.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { assertAccessible, assertFits, close, shot, visit, withPage } from "./page.mjs";
+import { assertAccessible, assertFits, close, settled, shot, visit, withPage } from "./page.mjs";
 import { run } from "./tool.mjs";
 
 after(close);
@@ -16,7 +16,10 @@ async function keysOf(topic, n) {
 test("letters that are ticked from top to bottom are redriven in their own order", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "groups/workers", "workers");
-    await page.getByRole("link", { name: "Dead letters in dlq.workers" }).click();
+    await page.getByRole("link", { name: "Dead letters in dlq.workers" }).waitFor();
+    await visit(page, "overview", "Overview");
+    const cardLink = page.getByRole("link", { name: "View letters in dlq.workers" });
+    await cardLink.click();
     await page.getByText("3 records, 0 redriven").waitFor();
     const letters = await keysOf("dlq.workers", 3);
     const table = page.getByRole("table", { name: "Dead letters" });
@@ -28,6 +31,11 @@ test("letters that are ticked from top to bottom are redriven in their own order
     await page.getByRole("dialog").getByRole("button", { name: "Redrive", exact: true }).click();
     await page.getByText("3 records, 3 redriven").waitFor();
     assert.deepEqual((await keysOf("jobs", 6)).slice(3), letters);
+
+    await visit(page, "overview", "Overview");
+    await settled(page);
+    await cardLink.waitFor({ state: "hidden" });
+    assert.match(await run("doctor", []).catch(String), /Healthy: /); // its recommendations can make it fail
   });
 });
 
