@@ -27,6 +27,7 @@ func TestDataPathCost(t *testing.T) {
 	if detectorFactor > 1 {
 		t.Skip("the race detector discards pooled buffers at random")
 	}
+	const bytesPerSync = 1 << 10 // about twice what a journal frame and the wait for it allocate
 	small, mixed := []int{100}, []int{2 << 20, 64 << 10}
 	for _, durability := range []string{"os", "fsync"} {
 		var disk syncCounter
@@ -35,7 +36,7 @@ func TestDataPathCost(t *testing.T) {
 			name     string
 			replicas int
 			sizes    []int  // of the record in consecutive requests
-			maxBytes uint64 // per Produce request; about twice the usual value, or under 1% of a large batch
+			maxBytes uint64 // per Produce request without syncs; about twice the usual value, or under 1% of a large batch
 		}{
 			{"produce", 1, small, 768},
 			{"produce large batches", 1, mixed, 4 << 10},
@@ -49,7 +50,7 @@ func TestDataPathCost(t *testing.T) {
 				if durability == "fsync" {
 					maxSyncs = c.replicas
 				}
-				mustCostAtMost(t, "produce", &disk, c.maxBytes, maxSyncs, client.produce)
+				mustCostAtMost(t, "produce", &disk, c.maxBytes+uint64(maxSyncs*bytesPerSync), maxSyncs, client.produce)
 				mustCostAtMost(t, "fetch", &disk, 512, 0, client.fetch)
 			})
 		}
