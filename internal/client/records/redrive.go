@@ -17,9 +17,10 @@ import (
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/records/deadletter"
 	"github.com/brolga-io/brolga/internal/client/records/filter"
-	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
 )
 
 // RedriveOptions configure the job of [Plan.NewRedrive].
@@ -28,6 +29,11 @@ type RedriveOptions struct {
 	Redrive
 	To     string // the destination of all records, or "" for their original topics
 	DryRun bool
+	// Subjects, unless it is nil, describes the schemas of a destination, so that no clear text is sent where a rule encrypts.
+	Subjects func(topic string) (adminapi.TopicSubjects, error)
+	// Registry, unless it is nil, verifies that records for such a destination have a schema with a rule. It is needed only with To,
+	// because a record may return to its own topic with the schema that it had there.
+	Registry *codec.Registry
 	// MaxSorted limits the memory of a job, unless it is 0. If more letters are selected, they are sorted and sent this many at a time.
 	MaxSorted int
 	// MustTrack makes the job fail with ErrUntrackable instead of sending records that a later redrive would send again.
@@ -46,7 +52,7 @@ func (j *redriveJob) Run() (err error) {
 	ctx, plan := j.ctx, j.plan
 	j.targets, j.reasons = map[string]int64{}, map[string]int64{}
 	j.nextOffsets = maps.Clone(plan.Cursor.At)
-	j.denied = map[string]error{}
+	j.denied, j.subjects = map[string]error{}, map[string]adminapi.TopicSubjects{}
 
 	var warnings []string
 	// A dry run sends nothing and needs no lock. Unless MustTrack is set, a job that cannot find out whether the lock is held
@@ -149,6 +155,8 @@ type redriveJob struct {
 	metadata *clusterinfo.Metadata
 	done     jsontype.Done // set when the job has finished
 
+	subjects map[string]adminapi.TopicSubjects // by target
+
 	cache       map[recordPosition]*kgo.Record // see read
 	cachedBytes int
 
@@ -164,7 +172,7 @@ type redriveJob struct {
 	reported    time.Time        // when Progress was last called
 	warnings    []string         // about records that could not be read
 	incomplete  error            // see Scan.incomplete
-	denied      map[string]error // by target; the result of checking WRITE
+	denied      map[string]error // by target; why it accepts no record
 	nextOffsets map[int32]int64  // the offset after the latest record of each partition
 	saveErr     error            // first error from saving the progress
 }
@@ -317,10 +325,7 @@ func (j *redriveJob) restore(record *kgo.Record) (*kgo.Record, error) {
 		return nil, failure.Invalid("", "The destination is "+SchemasTopic+", which only the schema registry should write to.")
 	}
 
-	if _, checked := j.denied[target.Name]; !checked {
-		j.denied[target.Name] = j.plan.rw.CheckTopic(j.ctx, auth.Write, target.Name)
-	}
-	if err := j.denied[target.Name]; err != nil {
+	if err := j.checkTarget(target.Name); err != nil {
 		return nil, err
 	}
 
@@ -333,6 +338,9 @@ func (j *redriveJob) restore(record *kgo.Record) (*kgo.Record, error) {
 			return nil, err
 		}
 		restored.Key, restored.Value, restored.Headers = original.Key, original.Value, original.Headers
+	}
+	if err := j.refuseClearText(restored); err != nil {
+		return nil, err
 	}
 
 	// The original partition applies only if the record returns to its own topic, and the partition still exists.

@@ -97,7 +97,9 @@ func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) 
 	}
 
 	report := func(now records.RedriveProgress) error { return write(view.RedriveEvent{Progress: &now}) }
-	job := plan.NewRedrive(c, records.RedriveOptions{Redrive: in, DryRun: c.DryRun, MaxSorted: maxSorted, Progress: report})
+	job := plan.NewRedrive(c, records.RedriveOptions{
+		Redrive: in, DryRun: c.DryRun, MaxSorted: maxSorted, Subjects: c.findSubjects, Progress: report,
+	})
 	if err := job.Run(); err != nil {
 		return err
 	}

@@ -49,6 +49,9 @@ func (e *recordEncoder) encode(message view.NewMessage, record *kgo.Record) erro
 		if err != nil {
 			return err
 		}
+		if err := e.guard.checkSerializable(record, part.name); err != nil {
+			return err
+		}
 		if err := encoder.Encode(record, part.name == codec.PartKey); err != nil {
 			return err
 		}
@@ -61,13 +64,8 @@ func (e *recordEncoder) encode(message view.NewMessage, record *kgo.Record) erro
 		return nil // already serialized; base64 alone does not say so, because it applies to all parts
 	}
 
-	// A named type takes the place of the values' schema, unless that encrypts.
-	found, err := e.guard.subjects()
-	if err != nil {
+	if err := e.guard.checkSerializable(record, codec.PartValue); err != nil {
 		return err
-	}
-	if err := found.Value.RuleErr(); err != nil && record.Value != nil {
-		return codec.RefuseForRule(codec.PartValue, err)
 	}
 	return e.named.Encode(record, false)
 }

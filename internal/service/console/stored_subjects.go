@@ -18,15 +18,17 @@ import (
 
 // subjectGuard refuses the keys and values that would bypass the schema of a topic.
 type subjectGuard struct {
-	hasRegistry bool
-	// subjects looks them up on first use, because most requests to a topic with a schema name that schema.
+	ctx      context.Context
+	registry *codec.Registry // nil if the console has none
+	// subjects looks them up on first use, because a tombstone needs no check.
 	subjects func() (adminapi.TopicSubjects, error)
 }
 
 func (c *call) newSubjectGuard(topic string) subjectGuard {
 	return subjectGuard{
-		hasRegistry: c.cluster.Records.Registry != nil,
-		subjects:    sync.OnceValues(func() (adminapi.TopicSubjects, error) { return c.findSubjects(topic) }),
+		ctx:      c,
+		registry: c.cluster.Records.Registry,
+		subjects: sync.OnceValues(func() (adminapi.TopicSubjects, error) { return c.findSubjects(topic) }),
 	}
 }
 
@@ -43,20 +45,34 @@ func (c *call) findSubjects(topic string) (adminapi.TopicSubjects, error) {
 	defer cancel()
 	for _, part := range []*adminapi.Subject{&found.Key, &found.Value} {
 		subject := registry.SubjectOf(topic, part == &found.Key)
-		encoder, err := registry.Encoder(ctx, codec.RecordSchema{Subject: subject}, subject)
-		if err == nil && encoder.WriteErr() != nil && c.cluster.checkSubject(c, subject) == nil {
-			part.Refusal = encoder.WriteErr().Error()
+		if ruleErr := registry.RuleErr(ctx, subject); ruleErr != nil && c.cluster.checkSubject(c, subject) == nil {
+			part.Refusal = ruleErr.Error()
 		}
 	}
 	return found, err
 }
 
-// check refuses a part that is about to be written as it is, unless it is null or already serialized. isTyped says that it is text,
-// whatever it looks like.
+// checkSerializable refuses a part that is about to be serialized, unless it is null. The schema that the user has selected takes the
+// place of the topic's, unless that encrypts.
+func (g subjectGuard) checkSerializable(record *kgo.Record, part codec.PayloadPart) error {
+	isKey := part == codec.PartKey
+	if schemaclient.DataWithoutSubject(record, isKey).Bytes == nil {
+		return nil
+	}
+
+	found, err := g.subjects()
+	if ruleErr := found.Part(isKey).RuleErr(); ruleErr != nil {
+		return codec.RefuseForRule(part, ruleErr)
+	}
+	return err
+}
+
+// check refuses a part that is about to be written as it is, unless it is null or already serialized as the topic requires. isTyped says
+// that it is text, whatever it looks like.
 func (g subjectGuard) check(record *kgo.Record, part codec.PayloadPart, isTyped bool) error {
 	isKey := part == codec.PartKey
 	data := schemaclient.DataWithoutSubject(record, isKey)
-	if _, _, hasID := schema.Unframe(data.Bytes, data.Header); data.Bytes == nil || (hasID && !isTyped) {
+	if data.Bytes == nil {
 		return nil
 	}
 
@@ -64,13 +80,14 @@ func (g subjectGuard) check(record *kgo.Record, part codec.PayloadPart, isTyped 
 	if err != nil {
 		return err
 	}
-	if err := found.Part(isKey).RuleErr(); err != nil {
+	if err := found.Part(isKey).RuleErr(); err != nil && (isTyped || g.registry.MayBeClearText(g.ctx, record, isKey)) {
 		return codec.RefuseForRule(part, err)
 	}
 
 	// With a registry, the user has declined the schema. Binary data may be Protobuf without a schema ID.
-	isText := isTyped || serde.IsText(data.Bytes)
-	if g.hasRegistry || !isText || !found.Part(isKey).Exists {
+	_, _, hasID := schema.Unframe(data.Bytes, data.Header)
+	isText := isTyped || (!hasID && serde.IsText(data.Bytes))
+	if g.registry != nil || !isText || !found.Part(isKey).Exists {
 		return nil
 	}
 	if err := found.Part(!isKey).RuleErr(); err != nil { // --raw would store in clear text what the rule encrypts

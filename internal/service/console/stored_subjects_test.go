@@ -148,6 +148,32 @@ func TestANamedTypeIsRefusedOnlyIfTheTopicsSchemaEncrypts(t *testing.T) {
 	})
 }
 
+func TestAnotherSchemaDoesNotBypassOneThatEncrypts(t *testing.T) {
+	t.Parallel()
+	w, registry := newSchemaEnv(t)
+	withStoredSubjects(w).topic("failed", 1)
+	rules := &sr.SchemaRuleSet{DomainRules: []sr.SchemaRule{{Name: "hide", Type: "ENCRYPT", Mode: sr.SchemaRuleModeWriteRead}}}
+	registry.SeedSchema("pay-value", 1, 3, sr.Schema{Schema: `"string"`, SchemaRuleSet: rules})
+	registry.SeedSchema("other", 1, 4, sr.Schema{Schema: `"int"`})
+
+	withOther := producing(view.NewMessage{Value: new("1"), ValueSchema: &codec.RecordSchema{Subject: "other"}})
+	w.rejected("POST", "topics/pay/messages", withOther, 400, "INVALID_REQUEST")
+	get[records.Produced](w, "POST", "topics/plain/messages", withOther)
+	w.rejected("POST", "topics/plain/messages/resend", view.Resend{Topic: "pay", Messages: []records.RecordRef{{}}}, 400, "INVALID_REQUEST")
+
+	fromPay := []view.NewHeader{{Name: "__connect.errors.topic", Value: new("pay")}}
+	get[records.Produced](w, "POST", "topics/failed/messages", producing(view.NewMessage{Value: new("decrypted"), Headers: fromPay}))
+	if _, got := w.send("POST", "topics/failed/redrive", records.Redrive{}); !strings.Contains(got, "ENCRYPT") {
+		t.Errorf("the redrive was not refused: %s", got)
+	}
+
+	encrypted := &kgo.Record{Topic: "plain", Value: framed(3, "\x0ccipher")}
+	if err := w.client().ProduceSync(t.Context(), encrypted).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	get[records.Produced](w, "POST", "topics/plain/messages/resend", view.Resend{Topic: "pay", Messages: []records.RecordRef{{Offset: 1}}})
+}
+
 func TestNeitherTheAPINorACopyBypassesASchemaThatEncrypts(t *testing.T) {
 	t.Parallel()
 	withRegistry, registry := newSchemaEnv(t)

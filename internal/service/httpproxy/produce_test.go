@@ -434,6 +434,7 @@ func TestNoAPISerializesWithASchemaThatEncrypts(t *testing.T) {
 	rules := &sr.SchemaRuleSet{DomainRules: []sr.SchemaRule{{Name: "hide", Type: "ENCRYPT", Mode: sr.SchemaRuleModeWriteRead}}}
 	registry := must(sr.NewClient(sr.URLs(f.cluster.SchemaRegistryURL())))
 	must(registry.CreateSchema(t.Context(), "t-value", sr.Schema{Schema: `"string"`, SchemaRuleSet: rules}))
+	must(registry.CreateSchema(t.Context(), "other", sr.Schema{Schema: `"int"`}))
 
 	for _, r := range []response{
 		f.expect(42207, "POST /topics/t/records", `"secret"`),
@@ -446,6 +447,7 @@ func TestNoAPISerializesWithASchemaThatEncrypts(t *testing.T) {
 		f.another(httpproxy.Timing{}, f.withoutRegistry).expect(42207, "POST /topics/t", `{"records":[{"value":"secret"}]}`, v2JSON),
 		f.call("POST "+f.v3Path("t"), `{"value":{"type":"JSON","data":"secret"}}`, v3),
 		f.call("POST "+f.v3Path("t"), `{"value":{"type":"STRING","data":"secret"}}`, v3),
+		f.call("POST "+f.v3Path("t"), `{"value":{"subject":"other","data":1}}`, v3),
 	} {
 		contains(t, r.text, "ENCRYPT")
 		equal(t, strings.Contains(r.text, "raw"), false)

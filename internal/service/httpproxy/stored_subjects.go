@@ -32,16 +32,16 @@ func (ss *session) storedSubjects(topic string) (adminapi.TopicSubjects, error) 
 	return stored, nil
 }
 
-// refuseClearText fails if e has written data as text where the topic's schema has a rule, which may encrypt it. Binary data passes,
-// because the caller may have run the rule. e may be nil if data is.
+// refuseClearText fails if e has written data as text, or with another schema, where the topic's schema has a rule that may encrypt it.
+// Binary data passes, because the caller may have run the rule. e may be nil if data is.
 func (ss *session) refuseClearText(topic string, e *encoder, data []byte) error {
-	if data == nil || (e.format != formatJSON && e.format != formatString) {
+	if data == nil || e.format == formatBinary {
 		return nil
 	}
 
 	stored, err := ss.storedSubjects(topic)
 	if refusal := stored.Part(e.key).Refusal; refusal != "" {
-		return fail(codeSerialization, "The record cannot be written as text: %s.", refusal)
+		return fail(codeSerialization, "The record cannot be written in clear text: %s.", refusal)
 	}
 	return err
 }

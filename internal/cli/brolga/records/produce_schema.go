@@ -31,7 +31,7 @@ type serializer struct {
 	resolved string
 	// lookupErr says why the topic's schema could not be fetched. It is an error only for data that is not null.
 	lookupErr error
-	ruleErr   error // set if the schema has a rule that brolga cannot run
+	ruleErr   error // set if the selected schema or the topic's has a rule that brolga cannot run
 	// mayEncrypt is set if it is not known whether the schema has such a rule.
 	mayEncrypt bool
 	notify     func(string) // nil once it has been called
@@ -103,12 +103,15 @@ func (p *producer) findSchemas(topic string) (err error) {
 			if s.encoder, err = registry.Encoder(ctx, *s.selected, s.subject); err != nil {
 				return withoutCode(err)
 			}
+			if !p.raw {
+				s.ruleErr = registry.RuleErr(ctx, s.subject)
+			}
 		} else if !p.raw {
 			s.lookupErr = p.useTopicSchema(ctx, s, registry)
 			s.mayEncrypt = s.lookupErr != nil
 		}
 		if s.encoder != nil {
-			s.ruleErr = s.encoder.WriteErr()
+			s.ruleErr = cmp.Or(s.encoder.WriteErr(), s.ruleErr)
 		} else if subject := stored.Part(s.isKey()); subject.Refusal != "" {
 			s.refuse(subject, errors.New("the registry does not show it"))
 		}
@@ -179,10 +182,11 @@ func (p *producer) advise(err error) error {
 func (s *serializer) serialize(record *kgo.Record, data *[]byte, from origin) (err error) {
 	text, original := *data, from.original
 	wasNamed := original.HasSchema() && !original.Schema.HasID()
+	usesTopicSchema := s.resolved != "" && s.named == nil && s.lookupErr == nil
 	switch {
 	case text == nil && s.selected == nil:
 		return nil
-	case s.ruleErr != nil && (s.named != nil || s.lookupErr != nil):
+	case text != nil && s.ruleErr != nil && !usesTopicSchema: // otherwise it may be an exact copy, which needs no rule
 		return s.ruleErr
 	case s.named != nil && wasNamed && original.Schema.Message == s.named.Message() && original.IsText(text):
 		*data, err = bytesFor(original, s.part, text) // keeps any unknown fields

@@ -79,6 +79,36 @@ func TestProduceRefusesASchemaThatEncrypts(t *testing.T) {
 	c.run("produce checked", `{"amount":1}`, 0, "")
 }
 
+func TestAnotherSchemaDoesNotReplaceOneThatEncrypts(t *testing.T) {
+	t.Parallel()
+	c := start(t, "pay")
+	c.register("pay-value", `"string"`)
+	c.registerWithRules("pay-value", `"string"`, encrypt)
+	c.register("other", `"int"`)
+	c.refusesWithoutBypass("produce pay --value-schema pay-value:1", `"secret"`, "ENCRYPT")
+	c.refusesWithoutBypass("produce pay --value-schema other:1", "1", "ENCRYPT")
+	c.prints("consume pay", "")
+	c.run("produce pay --value-schema other:1 --tombstone --key k", "", 0, "")
+}
+
+func TestRedriveSendsNoClearTextToATopicThatEncrypts(t *testing.T) {
+	t.Parallel()
+	c := start(t, "pay", "failed")
+	c.register("pay-value", `"string"`)
+	c.registerWithRules("pay-value", `"string"`, encrypt)
+	const withoutRule, withRule = "\x00\x00\x00\x00\x01\x0csecret", "\x00\x00\x00\x00\x02\x0ccipher"
+	const fromPay = " --raw -H __connect.errors.topic=pay"
+	for _, value := range []string{"decrypted", withoutRule, withRule} {
+		c.run("produce failed"+fromPay, value, 0, "")
+	}
+	c.run("redrive failed -y --to pay", "", 1, "ENCRYPT")
+	c.prints("consume --raw pay", withRule+"\n")
+
+	// A record returns to its own topic with the schema that it had there.
+	c.run("redrive failed -y", "", 1, "ENCRYPT")
+	c.prints("consume --raw pay", withRule+"\n"+withoutRule+"\n")
+}
+
 func TestEncryptedRecordsCanBeCopiedButNotEdited(t *testing.T) {
 	t.Parallel()
 	c := start(t, "from", "same", "plain")

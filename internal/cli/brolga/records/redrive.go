@@ -14,8 +14,10 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/service/registry/subjectcheck"
 )
 
 // redriveCount is the number of dead letters with one outcome.
@@ -51,11 +53,13 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 			}
 
 			var warnings []string
+			var registry *codec.Registry
 			if to != "" {
 				if _, err := c.Cluster.Topic(to); err != nil {
 					return err
 				}
 				warnings = destinationSchemaWarnings(c, to)
+				registry, _ = c.Cluster.Registry() // without one, any schema ID passes
 			}
 
 			letters, err := newReader(c, args[0], selection)
@@ -63,8 +67,13 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 				return err
 			}
 
+			subjects := func(topic string) (adminapi.TopicSubjects, error) {
+				return new(subjectcheck.Finder).Find(c.Context(), c.Cluster.Kafka(), topic, c.Timeout)
+			}
 			return c.Execute("Redrive these records?", func(dryRun bool) (*action.Change, error) {
-				opts := records.RedriveOptions{Redrive: req, To: to, MustTrack: !untracked, Progress: redriveProgress(c)}
+				opts := records.RedriveOptions{
+					Redrive: req, To: to, MustTrack: !untracked, Subjects: subjects, Registry: registry, Progress: redriveProgress(c),
+				}
 				end, err := c.Cluster.Redrive(letters, opts)
 				if errors.Is(err, records.ErrUntrackable) {
 					err = fmt.Errorf("%w\nWith --untracked, the records are sent anyway, and may be sent twice.", err)

@@ -109,11 +109,6 @@ func (e *Encoder) IsFirstMessage() bool {
 // WriteErr returns why Encode refuses all data, or nil.
 func (e *Encoder) WriteErr() error { return e.schema.WriteErr }
 
-// RefuseForRule returns the user-facing error for a part whose schema has a rule that brolga cannot run.
-func RefuseForRule(part PayloadPart, ruleErr error) error {
-	return failure.Invalid(string(part), fmt.Sprintf("The %s cannot be serialized. %s", part, Sentence(ruleErr.Error())))
-}
-
 // Encode replaces the JSON in the key or the value of a record with its serialized form. Null stays null. An existing schema
 // ID header is removed, because consumers would prefer it to the new ID.
 func (e *Encoder) Encode(record *kgo.Record, key bool) error {
