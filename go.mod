@@ -103,7 +103,7 @@ require (
 	github.com/xdg-go/stringprep v1.0.5 // indirect
 	golang.org/x/mod v0.44.0 // indirect
 	golang.org/x/sync v0.25.0
-	golang.org/x/tools v0.54.0 // indirect
+	golang.org/x/tools v0.54.0
 	gotest.tools/gotestsum v1.13.0 // indirect
 )
 

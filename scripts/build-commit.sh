@@ -18,7 +18,7 @@ if [ ! -x "$program" ]; then
   source=$(mktemp -d)
   trap 'rm -rf "$source"' EXIT
   git archive "$commit" | tar -x -C "$source"
-  (cd "$source" && go build -ldflags '-s -w' -o "$program.new" ./cmd/brolga) >&2
+  (cd "$source" && GOGC=400 go build -ldflags '-s -w' -o "$program.new" ./cmd/brolga) >&2
   mv "$program.new" "$program"
 fi
 echo "$program"

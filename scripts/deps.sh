@@ -37,6 +37,7 @@
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 cd "$root/test/e2e/compat"
+export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" # the runs are too short for the optimizing compiler to pay
 
 # program COMMAND PACKAGE…: installs the packages unless the command exists.
 program() { command -v "$1" >/dev/null || packages "$@"; }
@@ -144,7 +145,7 @@ install_lint() {
   local tool
   . "$root/scripts/go-env.sh" # not at the top, because most groups need no Go
   for tool in golangci-lint actionlint; do
-    GOBIN=$root/bin/tools go -C "$root/tools/$tool" install -buildvcs=false tool
+    GOGC=400 GOBIN=$root/bin/tools go -C "$root/tools/$tool" install -buildvcs=false tool
   done
   conda_tool shellcheck shellcheck=0.11.0
   python_packages ../../../tools/lint
@@ -339,7 +340,7 @@ install_kubernetes() {
   once "$dir/.stamp" "${versions[*]}" kubernetes_tools "$dir" "${versions[@]}"
 }
 
-[ $# -gt 0 ] || set -- lint site clients browser network docker s3 azure readers
+[ $# -gt 0 ] || set -- lint site clients browser network docker s3
 for group in "$@"; do
   if ! declare -F "install_$group" >/dev/null; then
     echo "deps: unknown group $group; the groups are listed in scripts/deps.sh" >&2

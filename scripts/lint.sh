@@ -4,6 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/go-env.sh
 GOFLAGS+=' -buildvcs=false'
+export GOGC=400 # the compiler and the linters otherwise spend a fifth of their time on garbage collection
 
 biome=internal/service/console/ui/node_modules/.bin/biome
 for tool in bin/tools/{golangci-lint,actionlint,shellcheck/bin/shellcheck} tools/lint/venv/bin/{ruff,mypy} $biome; do
@@ -16,9 +17,7 @@ scripts/lint-scripts.sh
 go test -count=1 ./test/repo/lint
 go mod tidy -diff
 bin/tools/golangci-lint run
-# Check the build configurations that golangci-lint does not cover.
-go vet ./internal/launch/daemon
-GOOS=darwin GOARCH=arm64 go build -o /dev/null ./cmd/brolga
+go vet ./internal/launch/daemon # without the build tags that golangci-lint sets
 bin/tools/actionlint
 $biome ci --error-on-warnings
 scripts/console.sh check

@@ -11,12 +11,13 @@ export BROLGA=$PWD/bin/brolga
 
 unit() { scripts/go-test.sh "$@"; }
 external() { scripts/go-test.sh "$@" -tags integration; }
+race() { unit "$@" -race -short -p 3 -timeout 50m; }
 browser() { scripts/go-test.sh --rerun ./test/e2e/console -tags integration "$@"; }
 
 # packages_with PATTERN prints the packages whose Go files match the pattern.
 packages_with() { grep -rlE --include '*.go' "$1" ./embedded ./internal ./test | xargs -n 1 dirname | sort -u; }
 
-# Tests that start external processes. CI runs their samples, and the release check all their cases.
+# Tests that start external processes. CI runs samples of most, and the release check all their cases.
 clients=(./test/e2e/compat ./test/packaging/testbrokers ./test/e2e/httpproxy ./internal/cli)
 operations=(./test/e2e/cluster ./test/e2e/commands ./test/e2e/runbook ./test/e2e/objectstores ./test/e2e/tiering ./test/e2e/backup
   ./test/e2e/monitoring)
@@ -34,15 +35,17 @@ ci_lint() {
 }
 
 ci_race() {
-  local concurrent=(launch/{container,daemon,lab,services} service client/{connectors,connpool,manage,monitor,records}
-    broker/{api,backup,balancer,cluster/membership,controller,group,mirror,node,peer,quorum,replica,server,shard,share,tiering,txn}
-    storage model/{auth/oauth,quota} base/logging)
-  unit $(printf './internal/%s/... ' "${concurrent[@]}") ./test/fault/inprocess ./embedded -race -short -p 3 -timeout 30m
+  race ./internal/broker/{api,controller,group,node,peer,quorum,replica,server,shard,share,txn} ./internal/storage/{commitlog,logdir/...}
 }
 
 ci_integration() {
-  step external "${clients[@]}" "${operations[@]}" "${migration[@]}" ./test/framework/harness \
-    ./test/fault/torture/cluster ./test/fault/torture/disk ./test/e2e/tables ./test/repo/scripts -parallel 4 -timeout 30m
+  # These start many JVMs, and would take a quarter of an hour on a slow machine. The release check runs them.
+  local slow=(TestAcknowledgedRecordsSurviveKill TestAutoCreation TestAvroAgreesWithJava TestBigRecords TestClientsAuthenticate
+    TestClientsUnderQuotas TestConsumerBeforeTopic TestConsumerTimeout TestEveryToolStops TestNoRequestExhaustsMemory TestNullHeader
+    TestOneFileWorksForEveryProgram TestQueueGuideRunsEachJobOnce TestStandaloneRegistriesOnApacheKafka TestStaticMembers
+    TestStreamsWordCount)
+  step external "${clients[@]}" ./test/e2e/{cluster,commands,runbook,tiering,backup,takeover,upgrade} ./test/framework/harness \
+    ./test/fault/torture/{cluster,disk} ./test/repo/scripts -skip "^($(IFS='|' && echo "${slow[*]}"))\$" -parallel 4 -timeout 30m
   step unit ./internal/launch/daemon -tags faults -run '^(TestFaultyClock|TestFaultyDisk)'
   step browser -timeout 20m -run "$browser_flows"
 }
@@ -57,6 +60,13 @@ ci_smoke() {
 release_check_matrices() {
   BROLGA_TEST_FULL=1 unit $(packages_with 'testing\.Short\(\)|"BROLGA_TEST_FULL"' |
     grep -vx -e ./test/fault/simulator -e ./internal/service/tables) -p 3 -parallel 4 -timeout 55m
+}
+
+release_check_race() {
+  local concurrent=(launch/{container,daemon,lab,services} service client/{connectors,connpool,manage,monitor,records}
+    broker/{api,backup,balancer,cluster/membership,controller,group,mirror,node,peer,quorum,replica,server,shard,share,tiering,txn}
+    storage model/{auth/oauth,quota} base/logging)
+  race $(printf './internal/%s/... ' "${concurrent[@]}") ./test/fault/inprocess ./embedded
 }
 
 release_check_simulator() {
