@@ -44,6 +44,8 @@ func serveConsole(lab *Lab) (stop func(), err error) {
 		cluster.CollectAs = &administrator
 	}
 
+	cluster.Notifier = lab.o.notifier
+
 	const maxRegistryURLs = 3 // the controllers; the lab is unavailable without them
 	cluster.Registry.URLs = lab.o.registry.urls()[:min(len(lab.o.registry.chosen), maxRegistryURLs)]
 	cluster.Registry.UseLogin = secured

@@ -79,9 +79,10 @@ func (l *Lab) prepare() error {
 		}
 	}
 
-	brokers := l.o.Brokers
-	if err := errors.Join(l.o.registry.choose(brokers), l.o.proxy.choose(brokers), l.o.catalog.choose(brokers)); err != nil {
-		return err
+	for _, service := range []*servicePorts{&l.o.registry, &l.o.proxy, &l.o.catalog} {
+		if err := service.choose(l.o.Brokers, l.o.reserved); err != nil {
+			return err
+		}
 	}
 	if l.o.Console != web.Off {
 		if l.o.metricsPorts, err = freePorts(l.o.Brokers); err != nil {

@@ -4,9 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/url"
 	"os"
 	"path/filepath"
+	"strconv"
 
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/client/monitor/notify"
 	"github.com/brolga-io/brolga/internal/model/auth/provision"
 )
 
@@ -37,6 +41,8 @@ type Options struct {
 	ControllerPort int
 	// Console is the console's address, http://host:port, or none.
 	Console string
+	// Webhook receives the console's notifications, unless it is empty.
+	Webhook string
 	// Secure enables TLS, authentication and authorization.
 	Secure bool
 	// Demo runs the demo shop. It needs the schema registry, and cannot be combined with Secure.
@@ -46,6 +52,8 @@ type Options struct {
 	Log     *slog.Logger
 
 	secured      *provision.Directory // nil without Secure
+	notifier     *notify.Notifier     // nil without Webhook
+	reserved     map[int]string       // the flag that has selected each port
 	metricsPorts []int                // one per broker; chosen at each start
 	registry     servicePorts
 	proxy        servicePorts
@@ -75,6 +83,16 @@ func (o *Options) check() error {
 		return errors.New("The demo does not support --secure; omit one of the two flags")
 	case o.Demo && o.registry.first == 0:
 		return errors.New("The demo needs the schema registry; omit --registry-port 0")
+	case o.Webhook != "" && o.Console == web.Off:
+		return errors.New("The webhook needs the console; omit --console none")
+	}
+
+	var err error
+	if o.notifier, err = notify.New(o.Webhook, "auto", "lab", nil); err != nil {
+		return fmt.Errorf("Invalid --webhook: %w", err)
+	}
+	if err := o.reservePorts(); err != nil {
+		return err
 	}
 
 	abs, err := filepath.Abs(o.Dir)
@@ -83,6 +101,31 @@ func (o *Options) check() error {
 	}
 	o.Dir = abs
 	return os.MkdirAll(abs, 0o755)
+}
+
+// reservePorts fails if two flags select the same port.
+func (o *Options) reservePorts() error {
+	var console int
+	if address, err := url.Parse(o.Console); err == nil {
+		console, _ = strconv.Atoi(address.Port()) // the console reports an invalid address itself
+	}
+
+	o.reserved = map[int]string{}
+	for _, use := range []struct {
+		flag         string
+		first, count int
+	}{
+		{"--port", o.Port, o.Brokers}, {"--controller-port", o.ControllerPort, o.voters()}, {"--console", console, 1},
+		{"--registry-port", o.registry.first, 1}, {"--http-proxy-port", o.proxy.first, 1}, {"--catalog-port", o.catalog.first, 1},
+	} {
+		for port := use.first; port > 0 && port < use.first+use.count; port++ {
+			if other := o.reserved[port]; other != "" {
+				return fmt.Errorf("%s and %s both use port %d; change one of them", other, use.flag, port)
+			}
+			o.reserved[port] = use.flag
+		}
+	}
+	return nil
 }
 
 // voters returns the number of brokers that are also controllers. Three voters tolerate one failure, which is enough

@@ -74,6 +74,7 @@ func (o *Options) properties(id int32) []byte {
 		line("http.proxy.listener", "%s", urls[id-1])
 	}
 
+	line("storage.url", "file://%s", filepath.Join(o.Dir, "store"))
 	line("tables.url", "file://%s", filepath.Join(o.Dir, "tables"))
 	line("tables.allowed.topics", "*")
 	if urls := o.catalog.urls(); len(urls) > 0 {

@@ -34,6 +34,7 @@ func Command(env *process.Env) *cobra.Command {
 		Long: `Starts a cluster on this machine, with one process per broker, and the web console.
 It runs until you press Ctrl-C, and keeps its data for the next run.
 You can stop, kill, pause and start brokers from a second terminal.
+Backups and tiered storage use the directory store in the lab's directory.
 
 With --demo, a small shop runs on the cluster. start and stop then also accept the names of its
 applications, and of the incidents poison-record, slow-consumer and stuck-customer.`,
@@ -50,6 +51,7 @@ applications, and of the incidents poison-record, slow-consumer and stuck-custom
 	root.Flags().IntVar(&opts.proxy.first, "http-proxy-port", opts.proxy.first, "port of the first broker's HTTP proxy, or 0 for none")
 	root.Flags().IntVar(&opts.catalog.first, "catalog-port", opts.catalog.first, "port of the first broker's table catalog, or 0 for none")
 	root.Flags().StringVar(&opts.Console, "console", opts.Console, "address of the web console, or none")
+	root.Flags().StringVar(&opts.Webhook, "webhook", "", "`URL` to which the console posts its notifications")
 	root.Flags().BoolVar(&opts.Secure, "secure", false,
 		"enable TLS, authentication and ACLs; client files are written to the lab's directory")
 	root.Flags().BoolVar(&opts.Demo, "demo", false, "run a small shop with schemas, several applications, a queue and dead letters")

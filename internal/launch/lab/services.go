@@ -21,10 +21,17 @@ type servicePorts struct {
 // wanted returns the port of the broker with index i, unless it is in use.
 func (s *servicePorts) wanted(i int) int { return s.first + i*servicePortStep }
 
-// choose sets the ports. One that is in use is replaced by a free one, so that the console never shows another program's schemas.
-func (s *servicePorts) choose(brokers int) error {
+// choose sets the ports, and adds them to reserved, which has the first one already. One that is in use or reserved is replaced by a free
+// one, so that the console never shows another program's schemas.
+func (s *servicePorts) choose(brokers int, reserved map[int]string) error {
 	for i := 0; s.first > 0 && i < brokers; i++ {
-		l, err := net.Listen("tcp", "localhost:"+strconv.Itoa(s.wanted(i)))
+		port := s.wanted(i)
+		if i > 0 && reserved[port] != "" {
+			port = 0
+		}
+		reserved[s.wanted(i)] = reserved[s.first]
+
+		l, err := net.Listen("tcp", "localhost:"+strconv.Itoa(port))
 		if err != nil {
 			if l, err = net.Listen("tcp", "localhost:0"); err != nil {
 				return err

@@ -17,7 +17,7 @@ func TestABusyServicePortIsReplacedWithAWarning(t *testing.T) {
 	o := Options{Brokers: 1}
 	for key, service := range map[string]*servicePorts{"schema.registry.listener": &o.registry, "http.proxy.listener": &o.proxy} {
 		service.first = port
-		if err := service.choose(o.Brokers); err != nil {
+		if err := service.choose(o.Brokers, map[int]string{}); err != nil {
 			t.Fatal(err)
 		}
 		var welcome strings.Builder
@@ -40,6 +40,39 @@ func TestDefaultServicePortsAreDistinct(t *testing.T) {
 				t.Errorf("port %d is used twice", port)
 			}
 			used[port] = true
+		}
+	}
+}
+
+func TestOverlappingPortsAreRefused(t *testing.T) {
+	for want, change := range map[string]func(*Options){
+		"--port and --controller-port both use port 9094":          func(o *Options) { o.ControllerPort = 9094 },
+		"--port and --console both use port 8080":                  func(o *Options) { o.Port = 8079 },
+		"--registry-port and --http-proxy-port both use port 8082": func(o *Options) { o.registry.first = 8082 },
+	} {
+		o := defaults()
+		o.Dir = t.TempDir()
+		change(&o)
+		if err := o.check(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+func TestServicesOfManyBrokersGetDistinctPorts(t *testing.T) {
+	o := defaults()
+	o.Dir, o.Brokers = t.TempDir(), maxBrokers // the eleventh registry would have the port of the first catalog
+	if err := o.check(); err != nil {
+		t.Fatal(err)
+	}
+	for _, service := range []*servicePorts{&o.registry, &o.catalog} {
+		if err := service.choose(o.Brokers, o.reserved); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for i, port := range o.registry.chosen {
+		if port >= defaultCatalogPort && port == o.registry.wanted(i) && port == o.catalog.chosen[i-10] {
+			t.Errorf("a registry and a catalog both use port %d", port)
 		}
 	}
 }
