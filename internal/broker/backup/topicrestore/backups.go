@@ -65,7 +65,7 @@ func (r *Restorer) Topics(req adminapi.BackupQuery) (adminapi.BackupTopics, erro
 			return result, err
 		}
 		for _, t := range all {
-			t.Backup, t.Deleted = describe(b), image.TopicByID(t.id) == nil
+			t.Backup, t.Deleted = describe(b), image.TopicByID(t.id) == nil && !isRestored(image, t.Topic, b)
 			result.Topics = append(result.Topics, t.BackupTopic)
 		}
 		return result, nil
@@ -75,13 +75,18 @@ func (r *Restorer) Topics(req adminapi.BackupQuery) (adminapi.BackupTopics, erro
 		if err != nil {
 			return result, err
 		}
-		again := image.TopicByName(t.Topic)
-		if again == nil || !restoredFrom(again, t.backup, &adminapi.RestoreTopic{Topic: t.Topic, As: t.Topic}) {
+		if !isRestored(image, t.Topic, t.backup) {
 			result.Topics = append(result.Topics, t.BackupTopic)
 		}
 	}
 	slices.SortStableFunc(result.Topics, func(a, b adminapi.BackupTopic) int { return cmp.Compare(a.Topic, b.Topic) })
 	return result, nil
+}
+
+// isRestored reports whether a topic has been restored from b under its own name.
+func isRestored(image *metadata.Image, topic string, b metadata.Backup) bool {
+	again := image.TopicByName(topic)
+	return again != nil && restoredFrom(again, b, &adminapi.RestoreTopic{Topic: topic, As: topic})
 }
 
 // startListing fills r.listing, which the caller must empty again. It polls, because all waits must go through Options.Sched.
