@@ -28,6 +28,8 @@ type Options struct {
 	Security []kgo.Opt
 	// Login holds the credentials, unless Properties contains them.
 	Login *Login
+	// OnSalt is that of clientsecurity.Login, for Login.
+	OnSalt func(salt string)
 	// Dial connects to a broker. If it is nil, the default dialer is used.
 	Dial DialFunc
 }
@@ -75,6 +77,7 @@ func Open(opts Options, now func() time.Time) (*Pool, error) {
 
 	if opts.Login != nil {
 		security.Login = opts.Login.settings()
+		security.Login.OnSalt = opts.OnSalt
 	}
 	pool.HasCredentials = security.Login != nil || (security.TLS != nil && security.TLS.Certificate() != nil)
 	if security.Login != nil {

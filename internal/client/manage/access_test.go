@@ -78,7 +78,7 @@ func TestDryRunOfAUserChangeNeedsAlter(t *testing.T) {
 	for _, op := range []*manage.Operation{f.operation(), f.dryRun()} {
 		f.rejected(errorOf(op.CreateUser(manage.NewPassword{Name: "eve", Password: "pw"})), 403, "CLUSTER_AUTHORIZATION_FAILED")
 		f.rejected(errorOf(op.SetPassword(manage.NewPassword{Name: "root", Password: "pw"})), 403, "CLUSTER_AUTHORIZATION_FAILED")
-		f.rejected(errorOf(op.DeleteCredentials("root")), 403, "CLUSTER_AUTHORIZATION_FAILED")
+		f.rejected(errorOf(op.DeleteUser("root", false)), 403, "CLUSTER_AUTHORIZATION_FAILED")
 	}
 }
 

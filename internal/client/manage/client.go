@@ -349,9 +349,9 @@ func (c *Client) SetPassword(in NewPassword) (jsontype.Done, error) {
 	return invoke(c, Target{Name: "setPassword"}, func(op *Operation) (jsontype.Done, error) { return op.SetPassword(in) })
 }
 
-// DeleteUser deletes all SCRAM credentials of a user.
-func (c *Client) DeleteUser(user string) (jsontype.Done, error) {
-	return invoke(c, Target{Name: "deleteUser"}, func(op *Operation) (jsontype.Done, error) { return op.DeleteCredentials(user) })
+// DeleteUser is [Operation.DeleteUser].
+func (c *Client) DeleteUser(user string, removeRoles bool) (DeletedUser, error) {
+	return invoke(c, Target{Name: "deleteUser"}, func(op *Operation) (DeletedUser, error) { return op.DeleteUser(user, removeRoles) })
 }
 
 // Registry returns the schema registry, or the error of ClientOptions.Registry.

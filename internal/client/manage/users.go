@@ -168,6 +168,10 @@ func (op *Operation) storePassword(req NewPassword, create bool) (jsontype.Done,
 	if advice != "" {
 		done.Warnings = []string{advice}
 	}
+	if create {
+		done.Warnings = append(done.Warnings, op.inheritanceWarnings(req.Name)...)
+	}
+
 	var names []string
 	for _, mechanism := range mechanisms { // Kafka rejects two changes to a user in one request
 		if !op.DryRun {
@@ -199,8 +203,8 @@ func (op *Operation) storePassword(req NewPassword, create bool) (jsontype.Done,
 	return done, nil
 }
 
-// DeleteCredentials deletes all SCRAM credentials of a user. The user's ACLs are not removed.
-func (op *Operation) DeleteCredentials(name string) (jsontype.Done, error) {
+// deleteCredentials deletes all SCRAM credentials of a user. removeRoles only changes the command line in the result.
+func (op *Operation) deleteCredentials(name string, removeRoles bool) (jsontype.Done, error) {
 	manager := op.Manager
 	users, err := manager.Admin.DescribeUserSCRAMs(op, name)
 	if err != nil {
@@ -226,7 +230,7 @@ func (op *Operation) DeleteCredentials(name string) (jsontype.Done, error) {
 	}
 
 	done := jsontype.Done{DryRun: op.DryRun, Message: fmt.Sprintf("User %s was deleted.", name),
-		Command: manager.BrolgaCommand("user", "delete").On(name).Add("--yes").String()}
+		Command: manager.BrolgaCommand("user", "delete").On(name).AddIf(removeRoles, "--remove-roles").Add("--yes").String()}
 	if advice != "" {
 		done.Warnings = []string{advice}
 	}

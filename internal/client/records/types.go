@@ -15,7 +15,7 @@ type MessageQuery struct {
 	Until      *jsontype.Int64 `json:"until,omitempty" doc:"End time, exclusive."`
 	Filter     string          `json:"filter,omitempty" doc:"Filter expression; see checkFilter."`
 	Search     string          `json:"q,omitempty" doc:"Case-insensitive text to find in the key, value or headers."`
-	Isolation  Isolation       `json:"isolation,omitempty" doc:"Default: read_uncommitted."`
+	Isolation  Isolation       `json:"isolation,omitempty" doc:"Default: read_uncommitted, but read_committed in a copy or an export."`
 	Limit      int             `json:"limit,omitempty" doc:"Records per page. Default: 50, at most limits.pageSize. In a scan or export, 0 means all."`
 	Cursor     string          `json:"cursor,omitempty" doc:"The next or previous cursor of an earlier page. The other parameters must not change."`
 	Control    bool            `json:"control,omitempty" doc:"Include transaction markers."`

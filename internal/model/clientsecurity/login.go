@@ -30,6 +30,8 @@ type Login struct {
 	Extensions []string
 	// AWS signs the requests of AWS_MSK_IAM.
 	AWS *awscreds.Cache
+	// OnSalt, unless it is nil, receives the salt of the user's SCRAM credential at each authentication.
+	OnSalt func(salt string)
 }
 
 // CredentialsError means that a token or AWS credentials could not be obtained. It says nothing about the brokers.
@@ -98,7 +100,7 @@ func (l *Login) Authenticate(ctx context.Context, address string) (sasl.Session,
 		mechanism = password.AsSha256Mechanism()
 	}
 	session, message, err := mechanism.Authenticate(ctx, address)
-	return scramSession{session}, message, err
+	return scramSession{session, l.OnSalt}, message, err
 }
 
 func (l *Login) startIAM(ctx context.Context, address string) (sasl.Session, []byte, error) {
@@ -153,12 +155,20 @@ func (s *bearerSession) Challenge(challenge []byte) (done bool, response []byte,
 }
 
 // scramSession protects the library's session from a hostile server.
-type scramSession struct{ sasl.Session }
+type scramSession struct {
+	sasl.Session
+	onSalt func(string)
+}
 
 // Challenge implements sasl.Session.
 func (s scramSession) Challenge(challenge []byte) (done bool, response []byte, err error) {
 	if regexp.MustCompile(`,i=[^,]{7}`).Match(challenge) { // hashing cannot be interrupted; Kafka's maximum is 16,384
 		return false, nil, fmt.Errorf("the server requested a million SCRAM iterations or more: %w", kerr.SaslAuthenticationFailed)
+	}
+
+	if _, rest, hasSalt := strings.Cut(string(challenge), ",s="); hasSalt && s.onSalt != nil {
+		salt, _, _ := strings.Cut(rest, ",")
+		s.onSalt(salt)
 	}
 
 	if done, response, err = s.Session.Challenge(challenge); err != nil {

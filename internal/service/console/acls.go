@@ -115,8 +115,13 @@ func (c *call) setPassword(in manage.NewPassword) (jsontype.Done, error) {
 	return done, err
 }
 
-func (c *call) deleteUser() (jsontype.Done, error) {
-	done, err := c.DeleteCredentials(c.pathValue("user"))
+func (c *call) deleteUser() (manage.DeletedUser, error) {
+	var query view.UserDeletion
+	if err := c.readQuery(&query); err != nil {
+		return manage.DeletedUser{}, err
+	}
+
+	done, err := c.DeleteUser(c.pathValue("user"), query.RemoveRoles)
 	c.recheckSessions(c.pathValue("user"), err)
 	return done, err
 }

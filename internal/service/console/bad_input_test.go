@@ -390,7 +390,7 @@ func TestResponsesHaveSecurityHeaders(t *testing.T) {
 func TestLoginLimitsAttemptsAndRotatesSession(t *testing.T) {
 	w := newTestEnv(t, withUsers(t))
 	planted := strings.Repeat("ab", 32)
-	w.extra = http.Header{"Cookie": {cookieName + "=" + planted}}
+	w.extra = http.Header{"Cookie": {cookieName + w.s.cookieSuffix + "=" + planted}}
 	status, h, _ := w.raw("POST", "/api/v1/login", `{"user":"ada","password":"s3cret"}`)
 	cookie := h.Get("Set-Cookie")
 	if status != 200 || strings.Contains(cookie, planted) {

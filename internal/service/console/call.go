@@ -191,7 +191,7 @@ func (c *call) visibleClusters() []*cluster {
 // viewOf returns the caller's view of listed, which may be nil. Every request must obtain its cluster through viewOf.
 func (c *call) viewOf(listed *cluster) (*cluster, error) {
 	switch {
-	case listed == nil || !listed.VisibleTo(c.identity.name): // reported below as not found
+	case listed == nil || !listed.VisibleTo(c.identity.name, c.identity.holder): // reported below as not found
 	case listed.anonymous != nil:
 		return listed.anonymous.at(c.identity.ip)
 	case len(listed.Mechanisms) > 0:

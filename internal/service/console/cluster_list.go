@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -74,11 +75,37 @@ func (c *call) requireAddCluster() error {
 
 // consolePermissions is not part of the cluster list, which must not wait for a cluster that is down.
 func (c *call) consolePermissions() (view.ConsolePermissions, error) {
+	var result view.ConsolePermissions
+	for _, k := range c.othersClusters() {
+		result.Others = append(result.Others, view.OthersCluster{ID: k.ID, Name: k.Name, Owner: k.Owner, BootstrapServers: k.Bootstrap})
+	}
+
 	if err := c.requireAddCluster(); err != nil {
 		f, _ := failure.Explain(err)
-		return view.ConsolePermissions{Reason: f.Message}, nil
+		result.Reason = f.Message
+	} else {
+		result.AddCluster = !c.server.opts.ReadOnly && !c.identity.readOnly
 	}
-	return view.ConsolePermissions{AddCluster: !c.server.opts.ReadOnly && !c.identity.readOnly}, nil
+	return result, nil
+}
+
+// othersClusters returns the added clusters that the caller cannot use, if the caller administers the console. Their connections are
+// not the caller's.
+func (c *call) othersClusters() []*cluster {
+	others := slices.DeleteFunc(c.server.clusters.list(), func(k *cluster) bool { return k.VisibleTo(c.identity.name, c.identity.holder) })
+	if len(others) == 0 || c.requireClusterAlter("") != nil {
+		return nil
+	}
+	return others
+}
+
+func (c *call) removeOthersCluster() (jsontype.Done, error) {
+	for _, k := range c.othersClusters() {
+		if k.ID == c.pathValue("added") {
+			return c.remove(k)
+		}
+	}
+	return jsontype.Done{}, failure.NotFound("Cluster not found.")
 }
 
 func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
@@ -108,7 +135,7 @@ func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
 	if c.server.clusters.secured() != nil {
 		owner = c.identity.name // other users must not use this user's credentials
 	}
-	cluster, err := c.server.clusters.add(in, owner)
+	cluster, err := c.server.clusters.add(in, owner, c.identity.holder)
 	if err != nil {
 		return jsontype.Done{}, err
 	}
@@ -126,6 +153,12 @@ func checkNewCluster(in *view.NewCluster) error {
 	if in.Name == "" || len(in.Name) > maxNameLength {
 		return failure.Invalid("name", fmt.Sprintf("Cluster name is required and must be at most %d characters long.", maxNameLength))
 	}
+
+	// A client file names the servers too. The request's own take precedence.
+	if len(in.BootstrapServers) == 0 {
+		in.BootstrapServers = []string{in.Properties["bootstrap.servers"]}
+	}
+	delete(in.Properties, "bootstrap.servers")
 
 	var servers []string
 	for _, list := range in.BootstrapServers {
@@ -190,8 +223,9 @@ func (c *call) tryCluster(in view.NewCluster) (string, error) {
 	return fmt.Sprintf("Connection successful: found %s, %s and %s.", brokers, topics, wording.Count(len(names), "subject")), err
 }
 
-func (c *call) removeCluster() (jsontype.Done, error) {
-	cluster := c.cluster
+func (c *call) removeCluster() (jsontype.Done, error) { return c.remove(c.cluster) }
+
+func (c *call) remove(cluster *cluster) (jsontype.Done, error) {
 	if cluster.Source != sampler.SourceAdded {
 		return jsontype.Done{}, failure.Forbidden("Only clusters that were added in the console can be removed.")
 	}

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -195,6 +196,51 @@ func TestAddedClustersArePrivate(t *testing.T) {
 	again := newSecured(t, func(o *Options) { o.StateFile = file })
 	if k := again.s.clusters.find("mine"); k == nil || k.Owner != "root" {
 		t.Errorf("after a restart the cluster is %+v", k)
+	}
+}
+
+func TestAnEarlierReleasesClusterWithCredentialsCanOnlyBeRemoved(t *testing.T) {
+	file := t.TempDir() + "/clusters.json"
+	const state = `{"version":1,"clusters":[{"name":"open","bootstrapServers":["localhost:1"],"owner":"root"},
+		{"name":"prod","bootstrapServers":["localhost:1"],"owner":"root","schemaRegistry":{"url":"http://localhost:1","password":"pw"}}]}`
+	if err := os.WriteFile(file, []byte(state), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	w := newSecured(t, func(o *Options) { o.StateFile = file })
+	others := func() []view.OthersCluster {
+		return get[view.ConsolePermissions](w, "GET", "/api/v1/permissions", nil).Others
+	}
+
+	w.login("bob", "pw")
+	if got := others(); len(got) != 0 {
+		t.Errorf("bob sees %+v", got)
+	}
+	w.rejected("DELETE", "/api/v1/added-clusters/prod", nil, 404, "NOT_FOUND")
+
+	w.extra = http.Header{}
+	w.login("root", "pw")
+	if all := get[view.ClusterList](w, "GET", "/api/v1/clusters", nil).Clusters; len(all) != 2 || all[1].Name != "open" {
+		t.Errorf("root can use %+v", all)
+	}
+	if got := others(); len(got) != 1 || got[0].Name != "prod" {
+		t.Errorf("root can remove %+v", got)
+	}
+	get[jsontype.Done](w, "DELETE", "/api/v1/added-clusters/prod", nil)
+	if got := others(); len(got) != 0 {
+		t.Errorf("after the removal: %+v", got)
+	}
+}
+
+func TestTwoConsolesUseDifferentCookies(t *testing.T) {
+	var names []string
+	for range 2 {
+		w := newSecured(t)
+		w.login("root", "pw")
+		name, _, _ := strings.Cut(w.extra.Get("Cookie"), "=")
+		names = append(names, name)
+	}
+	if names[0] == names[1] {
+		t.Errorf("both use the cookie %s", names[0])
 	}
 }
 

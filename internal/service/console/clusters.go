@@ -164,8 +164,19 @@ type savedState struct {
 
 type savedCluster struct {
 	view.NewCluster
-	ID    string `json:"id,omitempty"`    // if it is missing, openAdded derives it from the name
-	Owner string `json:"owner,omitempty"` // "" if all users share the cluster
+	ID     string `json:"id,omitempty"`     // if it is missing, openAdded derives it from the name
+	Owner  string `json:"owner,omitempty"`  // "" if all users share the cluster
+	Holder string `json:"holder,omitempty"` // see login.Session; earlier releases did not store it
+}
+
+// holder returns who may use the cluster among those who have had its owner's name. If that was not stored, anyone may, unless the
+// cluster has credentials: then nobody may.
+func (c *savedCluster) holder() string {
+	registry := cmp.Or(c.SchemaRegistry, &view.NewSchemaRegistry{})
+	if c.Owner == "" || cmp.Or(c.Properties["sasl.jaas.config"], c.Properties["ssl.keystore.key"], registry.Password) == "" {
+		return c.Holder
+	}
+	return cmp.Or(c.Holder, "unknown")
 }
 
 const stateVersion = 1
@@ -209,7 +220,7 @@ func (cs *clusters) openAdded(c *savedCluster) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	opts.Owner, opts.Shared = c.Owner, c.Owner == ""
+	opts.Owner, opts.Holder, opts.Shared = c.Owner, c.holder(), c.Owner == ""
 	opts.ReadOnly = opts.ReadOnly || cs.server.opts.FixedClusters // it may be a read-only cluster under another name
 
 	c.ID = cmp.Or(c.ID, cs.idFor(c.Name))
@@ -384,20 +395,20 @@ func (cs *clusters) first(matches func(*cluster) bool) *cluster {
 }
 
 // add adds a cluster entered by a user. If owner is not empty, the cluster is visible only to that user.
-func (cs *clusters) add(in view.NewCluster, owner string) (*cluster, error) {
+func (cs *clusters) add(in view.NewCluster, owner, holder string) (*cluster, error) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	if len(cs.all) >= maxClusters {
 		return nil, failure.TooMany(fmt.Sprintf("The limit of %d clusters has been reached.", maxClusters))
 	}
 	if slices.ContainsFunc(cs.all, func(cluster *cluster) bool {
-		return cluster.Name == in.Name && cluster.VisibleTo(owner)
+		return cluster.Name == in.Name && cluster.VisibleTo(owner, holder)
 	}) {
 		return nil, &failure.Error{Status: 409, Code: failure.CodeInvalid, Field: "name", Message: "A cluster with this name already exists."}
 	}
 
 	// An ID keeps only the ASCII letters and digits of a name, so an unrelated cluster could get the URLs of a removed one.
-	saved := savedCluster{NewCluster: in, Owner: owner}
+	saved := savedCluster{NewCluster: in, Owner: owner, Holder: holder}
 	if utf8.RuneCountInString(in.Name) < len(in.Name) {
 		saved.ID = cs.idFor(fmt.Sprintf("%s %08x", wording.Clip(in.Name, 30), crc32.ChecksumIEEE([]byte(in.Name))))
 	}

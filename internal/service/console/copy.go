@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"strconv"
 	"strings"
@@ -108,6 +109,7 @@ func resendCommand(cluster *cluster, from string, producer *manage.Command, in v
 // copyMessages copies the records that match a query to another topic, in order and with an optional rate limit. It
 // streams progress events.
 func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error) error {
+	in.Isolation = cmp.Or(in.Isolation, records.ReadCommitted) // the copy of an aborted record would be an ordinary one
 	plan, err := c.cluster.Records.StrictPlan(c, c.pathValue("topic"), in.MessageQuery)
 	if err != nil {
 		return err
@@ -138,7 +140,15 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 		return write(view.CopyEvent{End: &end})
 	}
 
-	if err := job.run(scan); err != nil {
+	ctx, release, err := c.stoppable()
+	if err != nil {
+		return err
+	}
+	defer release()
+
+	if err := job.run(ctx, scan); c.wasStopped(err) {
+		end.Warnings = append(end.Warnings, "The copy was stopped. Running it again would repeat these records.")
+	} else if err != nil {
 		if job.written > 0 {
 			c.trail.Changed(fmt.Sprintf("%s copied to %s.", wording.Count(int(job.written), "record"), to.Name))
 		}
@@ -192,8 +202,8 @@ const copyBatch = 500
 // copyTimeout limits the wait for the acknowledgment of a batch.
 const copyTimeout = 30 * time.Second
 
-// run copies the records of a scan, and reports the progress.
-func (j *copyJob) run(scan *records.Scan) error {
+// run copies the records of a scan, and reports the progress. If ctx is canceled, the current batch is still written.
+func (j *copyJob) run(ctx context.Context, scan *records.Scan) error {
 	producer, err := j.c.cluster.Records.NewProducer(j.c, j.to.Name, records.StreamOptions{
 		Timeout: copyTimeout, AllowExpired: j.in.AllowExpired, Explain: func(err error) error { return err },
 	})
@@ -207,7 +217,10 @@ func (j *copyJob) run(scan *records.Scan) error {
 	}
 
 	guard := j.c.newSubjectGuard(j.to.Name)
-	err = scan.Run(j.c, func(r *kgo.Record) error {
+	err = scan.Run(ctx, func(r *kgo.Record) error {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
 		if j.in.Limit > 0 && j.count == j.in.Limit {
 			return records.ErrStopScan
 		}

@@ -20,8 +20,7 @@ func (t *routeTable) deadLetters() {
 	const c = "/clusters/{cluster}/topics/{topic}"
 	t.get(c+"/dead-letters", "listDeadLetters", "List dead letters with their origin, error and redrive status.",
 		withQuery((*call).listDeadLetters))
-	t.post(c+"/redrive", "redrive", "Redrive dead letters to their original topics. Streams progress events and a final result. Close "+
-		"the connection to cancel.",
+	t.post(c+"/redrive", "redrive", "Redrive dead letters to their original topics. Streams progress events and a final result.",
 		ndjson[records.Redrive, view.RedriveEvent](true, (*call).redrive))
 }
 
@@ -96,15 +95,27 @@ func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) 
 		return err
 	}
 
+	ctx, release, err := c.stoppable()
+	if err != nil {
+		return err
+	}
+	defer release()
+
 	report := func(now records.RedriveProgress) error { return write(view.RedriveEvent{Progress: &now}) }
-	job := plan.NewRedrive(c, records.RedriveOptions{
+	job := plan.NewRedrive(ctx, records.RedriveOptions{
 		Redrive: in, DryRun: c.DryRun, MaxSorted: maxSorted, Subjects: c.findSubjects, Progress: report,
 	})
-	if err := job.Run(); err != nil {
+	err = job.Run()
+	end := job.Result()
+	if c.wasStopped(err) {
+		end.Warnings = append(end.Warnings, "The redrive was stopped. Redrive again to send the rest.")
+	} else if err != nil {
+		if end.Sent > 0 {
+			_ = report(end.RedriveProgress) // says exactly how far it got; err matters more than a closed connection
+		}
 		return err
 	}
 
-	end := job.Result()
 	end.Command = c.cluster.redriveCommand(plan.Topic.Name, in)
 	if !c.DryRun && end.Sent > 0 {
 		c.LogChange(history.Event{Topic: plan.Topic.Name, Sentence: end.Message})

@@ -35,6 +35,6 @@ func (s *Server) historyFile(o ClusterOptions) string {
 		return filepath.Join(s.opts.HistoryDir, "console-history.dat")
 	}
 
-	digest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", o.Source, o.Owner, o.Name))
+	digest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q%s", o.Source, o.Owner, o.Name, o.Holder))
 	return filepath.Join(s.opts.HistoryDir, fmt.Sprintf("console-history-%x.dat", digest[:8]))
 }

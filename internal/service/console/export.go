@@ -23,6 +23,7 @@ import (
 // exportMessages downloads all records that match a query, without truncating them.
 func (c *call) exportMessages(query view.ExportQuery) error {
 	asCSV := query.Format == "csv"
+	query.Isolation = cmp.Or(query.Isolation, records.ReadCommitted)
 	query.Control = query.Control && asCSV // brolga produce would write a transaction marker as an ordinary record
 	plan, err := c.cluster.Records.Plan(c, c.pathValue("topic"), query.MessageQuery)
 	if err != nil {

@@ -81,13 +81,16 @@ func (c *call) dataFlow(query view.DataFlowQuery) (result view.DataFlow, err err
 
 	// A graph has links in place of the clients and groups of each topic.
 	if query.Graph {
-		apps := applicationsOf(groups)
+		apps, sources := applicationsOf(groups), deadLetterSources(groups)
 		for i, t := range result.Topics {
-			result.Links = append(result.Links, apps.links(&t)...)
+			links := apps.links(&t)
+			if len(sources[t.Topic.Name]) > 0 && !slices.ContainsFunc(links, writtenByBrokers) { // an idle dead-letter topic
+				links = append(links, view.FlowLink{
+					Topic: t.Topic.Name, Writes: true, ClientIDs: []string{wire.NodeClientPrefix}, Trend: sampler.TrendUnknown,
+				})
+			}
+			result.Links = append(result.Links, apps.attributeDeadLetters(links, sources)...)
 			result.Topics[i] = view.TopicFlow{Topic: t.Topic, Written: t.Written, OmittedGroups: t.OmittedGroups}
-		}
-		if slices.ContainsFunc(result.Links, writtenByBrokers) {
-			result.Links = apps.attributeDeadLetters(result.Links, deadLetterSources(groups))
 		}
 	}
 

@@ -98,6 +98,21 @@ func (c *call) scanMessages(query records.MessageQuery, write func(view.ScanEven
 	return write(view.ScanEvent{End: &end})
 }
 
+// countMatches counts the records that match a query, as Progress.Matched.
+func (c *call) countMatches(query records.MessageQuery, write func(view.ScanEvent) error) error {
+	plan, err := c.cluster.Records.StrictPlan(c, c.pathValue("topic"), query)
+	if err != nil {
+		return err
+	}
+
+	scan := plan.Scan(records.LongBudget)
+	scan.Report = func(progress records.Progress) error { return write(view.ScanEvent{Progress: &progress}) }
+	if err := scan.Run(c, func(*kgo.Record) error { return nil }); err != nil {
+		return err
+	}
+	return write(view.ScanEvent{End: &view.ScanEnd{Progress: scan.Progress}})
+}
+
 // findMessage fetches the record identified by the request path.
 func (c *call) findMessage() (*kgo.Record, error) {
 	cluster, _, t, err := c.findTopic()

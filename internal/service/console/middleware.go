@@ -24,6 +24,7 @@ type identity struct {
 	address  string     // client IP address, used for rate limits
 	ip       netip.Addr // address in parsed form
 	session  *login.Session[*userViews]
+	holder   string // see login.Session
 	readOnly bool
 }
 
@@ -38,7 +39,11 @@ const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; 
 // ServeHTTP sets the security headers and serves a request.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
-	h.Set("Content-Security-Policy", contentPolicy)
+	policy := contentPolicy
+	if s.opts.SSO.UseIDToken { // the logout posts a form to the provider, and the policy also applies to its redirects
+		policy = strings.Replace(policy, "form-action 'self'", "form-action *", 1)
+	}
+	h.Set("Content-Security-Policy", policy)
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("X-Frame-Options", "DENY")
 	h.Set("Referrer-Policy", "same-origin")

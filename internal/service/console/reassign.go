@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -210,6 +211,7 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	result := view.Reassigned{Done: jsontype.Done{DryRun: c.DryRun, Command: reassignCommand(cluster, in),
 		Message: fmt.Sprintf("%s will be reassigned.", wording.Count(len(in.Partitions), "partition"))}}
 	if c.DryRun {
+		result.Warnings = c.minISRWarnings(meta, in)
 		return result, nil
 	}
 
@@ -253,6 +255,26 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	c.LogChange(history.Event{Topic: in.Partitions[0].Topic, Sentence: result.Message})
 	cluster.AwaitRefresh(c, cluster.Meta)
 	return result, nil
+}
+
+// minISRWarnings names the topics that a reassignment shrinks to fewer replicas than their min.insync.replicas.
+func (c *call) minISRWarnings(meta *clusterinfo.Metadata, in view.Reassign) (warnings []string) {
+	shrunk := map[string]int{}
+	for _, p := range in.Partitions {
+		if n := len(p.Replicas); n > 0 && n < len(meta.Topics[p.Topic].Partitions[p.Partition].Replicas) {
+			shrunk[p.Topic] = n
+		}
+	}
+
+	topics := slices.Sorted(maps.Keys(shrunk))
+	configs := c.cluster.TopicConfigs.Get(c, c.server.now(), topics)
+	for _, topic := range topics {
+		if minISR := configs[topic].MinISR; shrunk[topic] < minISR {
+			warnings = append(warnings, fmt.Sprintf("Topic %s would have %s, but its min.insync.replicas is %d. Writes with acks=all will "+
+				"have fewer copies than that, or fail on older versions of Kafka.", topic, wording.Count(shrunk[topic], "replica"), minISR))
+		}
+	}
+	return warnings
 }
 
 func checkReassign(meta *clusterinfo.Metadata, in view.Reassign) error {

@@ -68,6 +68,8 @@ func (t *routeTable) clusters() {
 	t.post("/clusters", "addCluster", "Add a cluster and save it. With dryRun, only test the connection.", change((*call).addCluster))
 	t.del("/clusters/{cluster}", "removeCluster", "Remove a cluster that was added in the console.",
 		changeWithoutBody((*call).removeCluster))
+	t.del("/added-clusters/{added}", "removeOthersCluster", "Remove a cluster that another user has added. This needs ALTER.",
+		changeWithoutBody((*call).removeOthersCluster))
 	const c = "/clusters/{cluster}"
 	t.get(c+"/overview", "getOverview", "Get the cluster's health and summary statistics.", noInput((*call).overview))
 	t.get(c+"/recommendations", "listRecommendations", "Check the cluster for risky settings, as brolga doctor does.",
@@ -122,7 +124,10 @@ func (t *routeTable) messages() {
 	t.post(c+"/messages/scan", "scanMessages", "Search records. Streams matches, progress events and a final result. Close the "+
 		"connection to cancel.",
 		ndjson[records.MessageQuery, view.ScanEvent](false, (*call).scanMessages))
-	t.get(c+"/messages/export", "exportMessages", "Export the records that match a query as a file.",
+	t.post(c+"/messages/count", "countMessages", "Count the records that match a query. Streams progress events and a final result.",
+		ndjson[records.MessageQuery, view.ScanEvent](false, (*call).countMatches))
+	t.get(c+"/messages/export", "exportMessages",
+		"Export the records that match a query as a file. By default, only committed ones.",
 		withRawResponse(spec.File, (*call).exportMessages))
 	t.get(c+"/messages/tail", "tailMessages", "Stream new records as server-sent events. Use controlTail to pause and resume.",
 		events[view.TailQuery, view.TailEvent]((*call).tailMessages))
@@ -134,8 +139,10 @@ func (t *routeTable) messages() {
 		withRawResponse(spec.File, (*call).downloadPayload))
 	t.post(c+"/messages", "produceMessages", "Produce records.", change((*call).produce))
 	t.post(c+"/messages/resend", "resendMessages", "Produce copies of existing records.", change((*call).resend))
-	t.post(c+"/messages/copy", "copyMessages", "Copy the records that match a query to another topic. Streams progress events and a "+
-		"final result. Close the connection to cancel.", ndjson[view.CopyRange, view.CopyEvent](true, (*call).copyMessages))
+	t.post(c+"/messages/copy", "copyMessages", "Copy the records that match a query to another topic, by default only committed "+
+		"ones. Streams progress events and a final result.", ndjson[view.CopyRange, view.CopyEvent](true, (*call).copyMessages))
+	t.post("/streams/{stream}/stop", "stopStream", "Stop the copy or the redrive whose response has this ID in the header Brolga-Stream. "+
+		"It still sends its final result.", noInput((*call).stopStream))
 	t.get(c+"/searches", "listSearches", "List the saved searches for a topic.", noInput((*call).listSearches))
 	t.post(c+"/searches", "saveSearch", "Save a search and share it with all console users.", change((*call).saveSearch))
 	t.del(c+"/searches/{search}", "removeSearch", "Remove a saved search.", changeWithoutBody((*call).removeSearch))
@@ -215,7 +222,8 @@ func (t *routeTable) access() {
 	t.get(c+"/users", "listUsers", "List the users that have SCRAM credentials.", noInput((*call).ListUsers))
 	t.post(c+"/users", "createUser", "Create a user. This fails if the user has a SCRAM credential.", change((*call).CreateUser))
 	t.patch(c+"/users", "setPassword", "Change a user's password for all of its mechanisms.", change((*call).setPassword))
-	t.del(c+"/users/{user}", "deleteUser", "Delete a user's SCRAM credentials.", changeWithoutBody((*call).deleteUser))
+	t.del(c+"/users/{user}", "deleteUser", "Delete a user's SCRAM credentials.",
+		changeWithoutBody((*call).deleteUser)).Query = typeOf[view.UserDeletion]()
 }
 
 func (t *routeTable) learn() {

@@ -36,6 +36,8 @@ type Server struct {
 	tableReads   atomic.Int32 // see maxTableReads
 
 	sharedSearches sharedSearches
+	// cookieSuffix ends the names of cookies. Browsers ignore the port, so consoles on one host would otherwise replace each other's.
+	cookieSuffix string
 
 	http *web.Server // nil until the console listens
 	stop context.CancelFunc
@@ -64,7 +66,7 @@ func New(opts Options) (*Server, error) {
 	s.ssoFailures = ratelimit.New(s.now, loggedFailuresPerMinute/time.Minute.Seconds(), time.Minute)
 	s.testMessages = ratelimit.New(s.now, testMessagesPerMinute/time.Minute.Seconds(), time.Minute)
 	s.memory, s.reads = fair.NewSemaphore[string](requestMemory, userMemory), budget.NewReads(budget.DefaultReadMemory)
-	s.streams = newStreams()
+	s.streams, s.cookieSuffix = newStreams(), "_"+newToken(4)
 	s.sharedSearches.changes = ratelimit.New(opts.Now, searchChangesPerSecond, searchChangeWindow)
 	s.sharedSearches.users = map[string]*ratelimit.Limiter{}
 

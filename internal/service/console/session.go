@@ -65,11 +65,11 @@ func (s *Server) identify(r *http.Request) identity {
 	who := identity{ip: web.ClientAddr(r)}
 	who.address = who.ip.String()
 
-	if cookie, err := r.Cookie(cookieName); err == nil && s.LoginRequired() {
+	if cookie, err := r.Cookie(cookieName + s.cookieSuffix); err == nil && s.LoginRequired() {
 		who.session, who.readOnly = s.logins.Identify(cookie.Value)
 	}
 	if who.session != nil {
-		who.name = who.session.User
+		who.name, who.holder = who.session.User, who.session.Holder
 	}
 	return who
 }
@@ -88,7 +88,7 @@ func (s *Server) LoginRequired() bool { return s.logins.Required() }
 func (c *call) logout() (view.LoggedOut, error) {
 	out := view.LoggedOut{Done: jsontype.Done{Message: "Logged out."}}
 	if tokens := c.identity.session.Tokens(); tokens != nil {
-		out.URL = tokens.LogoutURL()
+		out.URL, out.Form = tokens.Logout()
 	}
 
 	c.server.logins.LogOut(c.identity.session)
@@ -103,7 +103,8 @@ func (c *call) setCookie(token string, maxAge int) {
 
 func (c *call) writeCookie(name, value string, maxAge int, sameSite http.SameSite) {
 	http.SetCookie(c.w, &http.Cookie{
-		Name: name, Value: value, Path: c.basePath() + "/", MaxAge: maxAge, HttpOnly: true, Secure: c.isHTTPS(), SameSite: sameSite,
+		Name: name + c.server.cookieSuffix, Value: value, Path: c.basePath() + "/", MaxAge: maxAge,
+		HttpOnly: true, Secure: c.isHTTPS(), SameSite: sameSite,
 	})
 }
 

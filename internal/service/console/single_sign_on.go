@@ -52,7 +52,7 @@ func (c *call) finishSSO() error {
 
 	c.setIdentity(c.server.identify(c.r))
 	pending := ""
-	if cookie, err := c.r.Cookie(loginCookie); err == nil {
+	if cookie, err := c.r.Cookie(loginCookie + c.server.cookieSuffix); err == nil {
 		pending = cookie.Value
 	}
 
@@ -87,7 +87,7 @@ func (c *call) finishSSO() error {
 
 // takeLoginError returns the error that finishSSO left for this browser, or nil.
 func (c *call) takeLoginError() *failure.Problem {
-	cookie, err := c.r.Cookie(loginErrorCookie)
+	cookie, err := c.r.Cookie(loginErrorCookie + c.server.cookieSuffix)
 	var problem failure.Problem
 	if err != nil || c.server.logins.SSO == nil || !c.server.logins.SSO.Open(loginErrorCookie, cookie.Value, &problem) {
 		return nil

@@ -244,6 +244,7 @@ func (t *tail) fetch(ctx context.Context) error {
 		t.cluster, t.plan.Decoder = cluster, decoder
 	}
 
+	t.addNew(topic)
 	t.addRecovered(ctx, topic)
 	skipped := maps.Clone(t.plan.Unavailable)
 	var positions []rangeread.Position
@@ -276,6 +277,25 @@ func (t *tail) fetch(ctx context.Context) error {
 
 	t.status.Unavailable = skipped.Summary()
 	return err
+}
+
+// addNew starts following, from their first offsets, the partitions that did not exist at the last poll. If the topic has been created
+// again, that is all of them.
+func (t *tail) addNew(topic *clusterinfo.Topic) {
+	known := len(t.plan.Topic.Partitions)
+	if topic.ID != t.plan.Topic.ID {
+		known = 0
+		clear(t.next)
+		clear(t.plan.Unavailable)
+	}
+
+	selected := t.plan.Query.Partitions
+	for number := int32(known); int(number) < len(topic.Partitions); number++ {
+		if len(selected) == 0 || slices.Contains(selected, number) {
+			t.next[number] = 0
+		}
+		t.plan.Topic = topic
+	}
 }
 
 // addRecovered starts following the partitions that were unavailable when the tail began, at the first

@@ -17,6 +17,7 @@ import (
 
 // latestTransactions returns the latest snapshot of open transactions, or an error if none is available.
 func (c *call) latestTransactions(cluster *cluster) (*sampler.Transactions, error) {
+	cluster.AwaitSamples(c) // for the groups that wait
 	if t := cluster.LatestTransactions(c); t != nil {
 		return t, nil
 	}
@@ -57,10 +58,9 @@ func (c *call) listTransactions(query view.TransactionQuery) (view.TransactionPa
 
 	ends := cluster.Ends.Newest.Load()
 	blocking := cluster.BlockingTransactions(snapshot, ends)
-	groups := c.blockedGroups()
 	const maxPartitions = 20
 	for _, txn := range rows {
-		page.Transactions = append(page.Transactions, transactionView(txn, snapshot, query.Topic, maxPartitions, blocking, groups))
+		page.Transactions = append(page.Transactions, c.transactionView(txn, snapshot, query.Topic, maxPartitions, blocking))
 	}
 	return page, nil
 }
@@ -117,14 +117,15 @@ func sortTransactions(rows []*sampler.Transaction, by view.TransactionSort, desc
 
 // transactionView converts a transaction for the API, listing at most maxPartitions partitions. If topic is not empty,
 // only its partitions are listed.
-func transactionView(
+func (c *call) transactionView(
 	txn *sampler.Transaction, snapshot *sampler.Transactions, topic string, maxPartitions int,
-	blocking map[clusterinfo.TopicPartition]sampler.BlockingTransaction, groups map[string][]string,
+	blocking map[clusterinfo.TopicPartition]sampler.BlockingTransaction,
 ) view.Transaction {
 	result := view.Transaction{ID: txn.ID, State: txn.State, Coordinator: txn.Coordinator, ProducerID: jsontype.Int64(txn.Producer),
 		Epoch: txn.Epoch, TimeoutMs: jsontype.Millis(txn.TimeoutMs), Partitions: len(txn.Partitions),
 		AsOf: jsontype.Millis(snapshot.At.UnixMilli())}
 	result.Hanging = txn.Hanging() && !txn.MayBeHidden
+	result.Checked = snapshot.MayBlock(txn)
 	if txn.Began >= 0 {
 		began := jsontype.Millis(txn.Began)
 		result.Began = &began
@@ -137,7 +138,7 @@ func transactionView(
 			row.From = &from
 		}
 		if h, ok := blocking[p.TopicPartition]; ok && h.Transaction == txn {
-			row.HoldsUp, row.Waiting, row.Groups = true, jsontype.Int64(h.End-h.Stable), groups[p.Topic+"-"+text(p.Partition)]
+			row.HoldsUp, row.Waiting, row.Groups = true, jsontype.Int64(h.End-h.Stable), c.cluster.WaitingGroups(c, h)
 			result.Groups = append(result.Groups, row.Groups...)
 		}
 		if (topic == "" || p.Topic == topic) && len(result.PartitionList) < maxPartitions {
@@ -180,17 +181,5 @@ func (c *call) transaction() (view.Transaction, error) {
 
 	blocking := cluster.BlockingTransactions(snapshot, cluster.Ends.Newest.Load())
 	const maxPartitions = 1000
-	return transactionView(txn, snapshot, "", maxPartitions, blocking, c.blockedGroups()), nil
-}
-
-// blockedGroups returns the groups that an open transaction has blocked beyond their limits, by partition as in orders-2.
-func (c *call) blockedGroups() map[string][]string {
-	c.cluster.AwaitSamples(c)
-	found := map[string][]string{}
-	for _, b := range cmp.Or(c.cluster.Blocked.Newest.Load(), &sampler.BlockedGroups{}).Groups {
-		for _, p := range b.Partitions {
-			found[p] = append(found[p], b.Group)
-		}
-	}
-	return found
+	return c.transactionView(txn, snapshot, "", maxPartitions, blocking), nil
 }

@@ -157,28 +157,35 @@ func newPassword(c action.Call, user, file string) (string, error) {
 }
 
 func userDelete(env *process.Env) *cobra.Command {
-	var ifExists bool
+	var ifExists, removeRoles bool
 	cmd := native.New(env, native.Spec{
 		Use: "delete USER...", Short: "Delete users", Connect: native.Cluster, Effect: native.Destroys,
 		Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Users},
 		Long: "Delete all SCRAM credentials of users. A brolga cluster also closes their connections and revokes their delegation tokens. " +
-			"Their ACLs, roles and quotas remain, and would apply to a new user with the same name.",
+			"Their ACLs and quotas remain, and would apply to a new user with the same name. So do their roles, without --remove-roles.",
 		Example: "brolga user delete alice",
 		Run: action.Connected(func(c action.Call, args []string) error {
 			return c.DeleteAll("User", "credentials", args, ifExists, func(names []string, ifExists bool) (manage.BulkResult, error) {
-				return deleteUsers(c, names, ifExists)
+				return deleteUsers(c, names, ifExists, removeRoles)
 			})
 		}),
 	})
 	cmd.Flags().BoolVar(&ifExists, "if-exists", false, "ignore users that do not exist")
+	cmd.Flags().BoolVar(&removeRoles, "remove-roles", false, "also remove the users from their roles, except those with a DENY")
 	return cmd
 }
 
-func deleteUsers(c action.Call, names []string, ifExists bool) (result manage.BulkResult, _ error) {
+func deleteUsers(c action.Call, names []string, ifExists, removeRoles bool) (result manage.BulkResult, _ error) {
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-		done, err := c.Cluster.DeleteUser(name)
+		done, err := c.Cluster.DeleteUser(name, removeRoles)
 		result.Warnings = append(result.Warnings, done.Risks...) // a lockout can be repaired, so it is reported even with --yes
 		result.Warnings = append(result.Warnings, done.Warnings...)
+		if roles := strings.Join(done.Removable, ", "); roles != "" && !removeRoles {
+			result.Warnings = append(result.Warnings, fmt.Sprintf("With --remove-roles, %s is removed from %s.", name, roles))
+		} else if roles != "" {
+			result.Warnings = append(result.Warnings, fmt.Sprintf("User %s also loses these roles: %s.", name, roles))
+		}
+
 		item := manage.ItemResult{Name: name, OK: err == nil}
 		switch missing := action.HasCode(err, kerr.ResourceNotFound); {
 		case missing && ifExists:

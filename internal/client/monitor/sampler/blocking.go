@@ -41,7 +41,7 @@ func (s *Sampler) BlockingTransactions(transactions *Transactions, ends *Ends) m
 
 	for _, txn := range transactions.Open {
 		openMs := transactions.At.UnixMilli() - txn.Began
-		if txn.Began < 0 || (openMs < blockingAfter.Milliseconds() && !txn.Hanging()) {
+		if !transactions.MayBlock(txn) {
 			continue
 		}
 		for _, p := range txn.Partitions {
@@ -56,8 +56,24 @@ func (s *Sampler) BlockingTransactions(transactions *Transactions, ends *Ends) m
 	return all
 }
 
+// MayBlock reports whether a transaction has been open for long enough that BlockingTransactions considers it.
+func (t *Transactions) MayBlock(txn *Transaction) bool {
+	return txn.Began >= 0 && (t.At.UnixMilli()-txn.Began >= blockingAfter.Milliseconds() || txn.Hanging())
+}
+
 // minReadRate is the commit rate, in records per second, above which a group counts as making progress.
 const minReadRate = 0.5
+
+// WaitingGroups returns the groups that wait for a blocking transaction, even if that is within their limits.
+func (s *Sampler) WaitingGroups(ctx context.Context, blocking BlockingTransaction) (names []string) {
+	groups := cmp.Or(s.Groups.Newest.Load(), &Groups{})
+	for _, name := range groups.Names {
+		if s.isWaiting(ctx, groups.Groups[name], blocking) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
 
 // isWaiting reports whether a group has consumed everything before a blocking transaction. A group that is past the
 // last stable offset uses read_uncommitted and is not blocked.

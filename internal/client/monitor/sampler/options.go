@@ -1,6 +1,7 @@
 package sampler
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"net"
@@ -46,8 +47,8 @@ type Options struct {
 	Authorizer *auth.Authorizer
 	// Shared lets all users see the cluster. The console sets it for the clusters that it is configured with.
 	Shared bool
-	// Owner is the user who can see a cluster that is not shared.
-	Owner string
+	// Owner is the user who can see a cluster that is not shared. Holder, unless it is empty, says which of the users with that name.
+	Owner, Holder string
 	// Connect lists the Kafka Connect clusters that use this cluster.
 	Connect []connectors.Cluster
 	// Registry is the cluster's schema registry.
@@ -123,4 +124,7 @@ type LocalVisitor interface {
 }
 
 // VisibleTo reports whether a user may see the cluster. One that is neither shared nor owned is visible to nobody.
-func (o *Options) VisibleTo(user string) bool { return o.Shared || (o.Owner != "" && o.Owner == user) }
+func (o *Options) VisibleTo(user, holder string) bool {
+	isOwner := o.Owner != "" && o.Owner == user
+	return o.Shared || (isOwner && cmp.Or(o.Holder, holder) == holder)
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
@@ -38,13 +39,13 @@ const (
 	maxClusterUsers = 100
 )
 
-// checkClusterPassword verifies a password against the cluster and returns the user, for whom the caller must open a session. ok is
+// checkClusterPassword verifies a password against the cluster and returns the account, for which the caller must open a session. ok is
 // false if the cluster rejects the credentials.
 func (s *Store[V]) checkClusterPassword(
 	ctx context.Context, cluster *sampler.Sampler, name, password string, from netip.Addr,
-) (clusterUser *ClusterUser[V], ok bool, err error) {
+) (found account[V], ok bool, err error) {
 	if name == "" || password == "" || len(password) > manage.MaxPasswordBytes {
-		return nil, false, nil
+		return found, false, nil
 	}
 
 	// A user may have credentials for only some of the mechanisms, so a rejection is final only after the last one.
@@ -60,18 +61,23 @@ func (s *Store[V]) checkClusterPassword(
 		}
 
 		direct, _ := VisitorOptions(opts, from)
-		err := connpool.CheckLogin(ctx, direct.Connection())
+		var salt atomic.Value // the client may open further connections in the background
+		connection := direct.Connection()
+		connection.OnSalt = func(received string) { salt.Store(received) }
+		err := connpool.CheckLogin(ctx, connection)
 		if errors.Is(err, connpool.ErrLogin) {
 			continue
 		}
 		if err != nil {
-			return nil, false, err
+			return found, false, err
 		}
 
-		clusterUser, err = s.join(cluster.ID, opts, from)
-		return clusterUser, err == nil, err
+		received, _ := salt.Load().(string) // PLAIN has none
+		found.holder = holderOf(name, password, received)
+		found.clusterUser, err = s.join(cluster.ID, opts, from)
+		return found, err == nil, err
 	}
-	return nil, false, nil
+	return found, false, nil
 }
 
 // join finds or creates the user with the given credentials and increments its session count.

@@ -9,7 +9,7 @@ import (
 func TestSessionsExpire(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	s := newSessions[any](func() time.Time { return now })
-	n := s.open("ada", nil)
+	n := s.open("ada", account[any]{})
 	if s.find(n.Token) != n {
 		t.Fatal("a new session is not found")
 	}
@@ -18,7 +18,7 @@ func TestSessionsExpire(t *testing.T) {
 		t.Error("the old session is still valid")
 	}
 	for range maxSessions + 10 {
-		s.open("bob", nil)
+		s.open("bob", account[any]{})
 	}
 	if len(s.byToken) > maxSessions {
 		t.Errorf("%d sessions", len(s.byToken))
@@ -29,12 +29,12 @@ func TestSessionsExpire(t *testing.T) {
 func TestSessionsEnd(t *testing.T) {
 	now := time.Now()
 	s := newSessions[any](func() time.Time { return now })
-	idle := s.open("ada", nil)
+	idle := s.open("ada", account[any]{})
 	now = now.Add(idleTime + time.Second)
 	if s.find(idle.Token) != nil || idle.ctx.Err() == nil {
 		t.Error("an idle session is still open")
 	}
-	busy := s.open("ada", nil)
+	busy := s.open("ada", account[any]{})
 	for range int(SessionTime / idleTime) {
 		if s.find(busy.Token) == nil {
 			t.Fatal("a session ended early")

@@ -25,6 +25,8 @@ type Session[V any] struct {
 	User     string
 	expires  time.Time // expiry: the login time plus SessionTime
 	lastSeen time.Time // time of the last request
+	// Holder differs between the people who have had the name User, and changes with the password. It is "" without a ClusterUser.
+	Holder string
 	// ClusterUser holds the user's cluster connections. It is nil for users from the users file.
 	ClusterUser *ClusterUser[V]
 	ctx         context.Context
@@ -43,8 +45,8 @@ func newSessions[V any](now func() time.Time) *sessions[V] {
 	return &sessions[V]{now: now, byToken: map[string]*Session[V]{}}
 }
 
-// open creates a session with a new token. It never reuses one sent by the browser. clusterUser may be nil.
-func (s *sessions[V]) open(user string, clusterUser *ClusterUser[V]) *Session[V] {
+// open creates a session with a new token. It never reuses one sent by the browser.
+func (s *sessions[V]) open(user string, found account[V]) *Session[V] {
 	token := make([]byte, 32)
 	_, _ = rand.Read(token) // crypto/rand.Read never returns an error
 
@@ -54,7 +56,8 @@ func (s *sessions[V]) open(user string, clusterUser *ClusterUser[V]) *Session[V]
 		User:        user,
 		expires:     s.now().Add(SessionTime),
 		lastSeen:    s.now(),
-		ClusterUser: clusterUser,
+		ClusterUser: found.clusterUser,
+		Holder:      found.holder,
 		ctx:         ctx,
 		end:         end,
 	}

@@ -96,7 +96,8 @@ func (s *Store[V]) LogInWithToken(tokens *sso.Session, from netip.Addr, previous
 	if err != nil {
 		return nil, err
 	}
-	return s.openSession(clusterUser.User, clusterUser, from, previous), nil
+	found := account[V]{clusterUser: clusterUser, holder: holderOf(tokens.User, tokens.Subject, s.opts.SSO.Issuer)}
+	return s.openSession(tokens.User, found, from, previous), nil
 }
 
 // refreshTokens keeps a user's token valid, and ends the session when that is no longer possible.

@@ -87,7 +87,7 @@ func (s *Store[V]) LogIn(
 	if end == nil {
 		return nil, false, failure.TooMany("Too many failed login attempts. Try again in a minute.")
 	}
-	fileUser, clusterUser, ok, err := s.checkPassword(name, password, from)
+	found, ok, err := s.checkPassword(name, password, from)
 	end(ok, err)
 	if err != nil {
 		return nil, false, err
@@ -99,34 +99,40 @@ func (s *Store[V]) LogIn(
 			Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Invalid user name or password.",
 		}
 	}
-	return s.openSession(name, clusterUser, from, previous), fileUser.readOnly, nil
+	return s.openSession(name, found, from, previous), found.fileUser.readOnly, nil
+}
+
+// account is what a successful login has found: an entry of the users file, or a cluster user and the holder of its name.
+type account[V any] struct {
+	fileUser    user
+	clusterUser *ClusterUser[V]
+	holder      string
 }
 
 // checkPassword verifies a password against the secured cluster or, if there is none, against the users file. If it is correct, the
-// result has a ClusterUser in the first case, for whom the caller must open a session, and an entry of the file in the second.
-func (s *Store[V]) checkPassword(name, password string, from netip.Addr) (fileUser user, clusterUser *ClusterUser[V], ok bool, err error) {
+// caller must open a session.
+func (s *Store[V]) checkPassword(name, password string, from netip.Addr) (found account[V], ok bool, err error) {
 	if cluster := s.opts.Secured(); cluster != nil {
 		// A client that disconnects must not cancel the check: a broker delays only failures, so the
 		// client would learn the result without being counted.
 		ctx, cancel := context.WithTimeout(s.ctx, loginTimeout)
 		defer cancel()
-		clusterUser, ok, err = s.checkClusterPassword(ctx, cluster, name, password, from)
-		return user{}, clusterUser, ok, err
+		return s.checkClusterPassword(ctx, cluster, name, password, from)
 	}
 
 	if len(password) > maxPasswordLen {
-		return user{}, nil, false, nil
+		return found, false, nil
 	}
-	fileUser, ok, err = s.users.checkPassword(name, password)
-	return fileUser, nil, ok, err
+	found.fileUser, ok, err = s.users.checkPassword(name, password)
+	return found, ok, err
 }
 
-// openSession opens a session for an authenticated user. clusterUser and previous may be nil.
-func (s *Store[V]) openSession(name string, clusterUser *ClusterUser[V], from netip.Addr, previous *Session[V]) *Session[V] {
+// openSession opens a session for an authenticated user. previous may be nil.
+func (s *Store[V]) openSession(name string, found account[V], from netip.Addr, previous *Session[V]) *Session[V] {
 	s.LogOut(previous)
-	session := s.sessions.open(name, clusterUser)
-	if clusterUser != nil {
-		context.AfterFunc(session.ctx, func() { s.leave(clusterUser) })
+	session := s.sessions.open(name, found)
+	if found.clusterUser != nil {
+		context.AfterFunc(session.ctx, func() { s.leave(found.clusterUser) })
 	}
 	s.opts.Log.Info("Console login succeeded", "user", wording.Clip(name, 100), "address", from.String())
 	return session

@@ -142,7 +142,7 @@ func (p *Provider) exchange(ctx context.Context, login pendingLogin, code string
 		return nil, rejected("The ID token was issued for a different login.", "Try again.")
 	}
 
-	issued, err := p.readTokens(response, idToken, tokens{})
+	issued, err := p.readTokens(response, idToken, tokens{scopes: p.grantedScopes(response, client.Scopes)})
 	if err != nil {
 		return nil, err
 	}
@@ -153,10 +153,23 @@ func (p *Provider) exchange(ctx context.Context, login pendingLogin, code string
 		User:        issued.user,
 		provider:    p,
 		endpoints:   discovered,
-		subject:     idToken.Subject,
+		Subject:     idToken.Subject,
 		redirectURL: login.RedirectURL,
 		current:     issued,
 	}, nil
+}
+
+// grantedScopes returns the scopes that a token response names, or the requested ones if it names none.
+func (p *Provider) grantedScopes(response *oauth2.Token, requested []string) []string {
+	named, _ := response.Extra("scope").(string)
+	granted := strings.Fields(named)
+	switch {
+	case len(granted) == 0:
+		return requested
+	case p.config.UseIDToken && !slices.Contains(granted, oidc.ScopeOpenID): // without it, a refresh would bring no ID token
+		return append(granted, oidc.ScopeOpenID)
+	}
+	return granted
 }
 
 // complete records a successful login. It reports false if the login was already completed.

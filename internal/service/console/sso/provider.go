@@ -54,6 +54,8 @@ const (
 	discoveryAge = 5 * time.Minute
 	// retryInterval is the minimum time between attempts after discovery or a refresh has failed.
 	retryInterval = 3 * time.Second
+	// maxRetryInterval is how far the time between failed refreshes grows.
+	maxRetryInterval = 2 * time.Minute
 	// maxExchanges is the maximum number of concurrent code exchanges.
 	maxExchanges = 16
 )

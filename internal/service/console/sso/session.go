@@ -13,7 +13,9 @@ import (
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
+	"golang.org/x/oauth2/clientcredentials"
 
+	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
@@ -21,10 +23,11 @@ import (
 type Session struct {
 	// User is the name in the token's user claim. It can be trusted only after the cluster has accepted the token for it.
 	User string
+	// Subject is the sub claim of the ID token, which a refresh must not change. Unlike a name, a provider never assigns it again.
+	Subject string
 
 	provider    *Provider
 	endpoints   *endpoints // as discovered at the login
-	subject     string     // the sub claim of the ID token, which a refresh must not change
 	redirectURL string
 
 	refreshing sync.Mutex // held during a refresh, because a refresh token may be valid only once
@@ -42,6 +45,8 @@ type tokens struct {
 	user      string
 	expires   time.Time // of bearer
 	refreshAt time.Time // when the next refresh is due
+	scopes    []string  // to send with a refresh; nil if the provider has refused them
+	failures  int       // of refreshes since these tokens were issued
 }
 
 // Limits on what a session stores, in bytes.
@@ -56,6 +61,7 @@ func (p *Provider) readTokens(response *oauth2.Token, idToken *oidc.IDToken, pre
 		bearer:  response.AccessToken,
 		id:      cmp.Or(rawIDToken(response), previous.id),
 		refresh: cmp.Or(response.RefreshToken, previous.refresh),
+		scopes:  previous.scopes,
 	}
 	if p.config.UseIDToken {
 		issued.bearer = issued.id
@@ -71,8 +77,8 @@ func (p *Provider) readTokens(response *oauth2.Token, idToken *oidc.IDToken, pre
 	switch {
 	case seconds > 0:
 		issued.expires = time.Unix(int64(seconds), 0)
-	case response.ExpiresIn > 0:
-		issued.expires = now.Add(time.Duration(response.ExpiresIn) * time.Second)
+	case !response.Expiry.IsZero(): // by the library's clock
+		issued.expires = now.Add(time.Until(response.Expiry).Round(time.Second))
 	case idToken != nil:
 		issued.expires = idToken.Expiry
 	}
@@ -155,14 +161,19 @@ func (s *Session) renew(current tokens) (tokens, error) {
 		return current, s.endIfExpired(current, errors.New("the identity provider issued no refresh token"))
 	}
 
-	response, err := s.endpoints.client.TokenSource(p.ctx, &oauth2.Token{RefreshToken: current.refresh}).Token()
-	var problem *oauth2.RetrieveError
+	response, err := s.requestRefresh(current)
+	if isRefusal(err, "invalid_scope") && current.scopes != nil {
+		current.scopes = nil
+		response, err = s.requestRefresh(current)
+	}
+
 	// invalid_grant means that the provider no longer accepts the refresh token. If the request fails in another way, it is tried again
 	// until the bearer token expires.
-	if errors.As(err, &problem) && problem.ErrorCode == "invalid_grant" {
+	if isRefusal(err, "invalid_grant") {
 		return current, tokenError(err)
 	} else if err != nil {
-		current.refreshAt = p.now().Add(retryInterval)
+		current.refreshAt = p.now().Add(sched.Backoff{Min: retryInterval, Max: maxRetryInterval}.Delay(current.failures))
+		current.failures++
 		return current, s.endIfExpired(current, tokenError(err))
 	}
 
@@ -175,11 +186,27 @@ func (s *Session) renew(current tokens) (tokens, error) {
 		return current, err
 	}
 
-	subjectChanged := idToken != nil && idToken.Subject != s.subject
+	subjectChanged := idToken != nil && idToken.Subject != s.Subject
 	if renewed.user != s.User || subjectChanged {
 		return current, errors.New("the refreshed token belongs to a different user")
 	}
 	return renewed, nil
+}
+
+// requestRefresh redeems a refresh token. The library's own request for that has no scopes, which Entra ID requires.
+func (s *Session) requestRefresh(current tokens) (*oauth2.Token, error) {
+	client := s.endpoints.client
+	request := clientcredentials.Config{
+		ClientID: client.ClientID, ClientSecret: client.ClientSecret, TokenURL: client.Endpoint.TokenURL, AuthStyle: client.Endpoint.AuthStyle,
+		Scopes: current.scopes, EndpointParams: url.Values{"grant_type": {"refresh_token"}, "refresh_token": {current.refresh}},
+	}
+	return request.Token(s.provider.ctx)
+}
+
+// isRefusal reports whether the provider has answered a token request with an error code.
+func isRefusal(err error, code string) bool {
+	problem, ok := errors.AsType[*oauth2.RetrieveError](err)
+	return ok && problem.ErrorCode == code
 }
 
 // endIfExpired returns an error, which ends the session, if the token has expired. cause is why it has not been renewed.
@@ -190,21 +217,29 @@ func (s *Session) endIfExpired(t tokens, cause error) error {
 	return fmt.Errorf("the token has expired: %w", cause)
 }
 
-// LogoutURL returns the page that ends the user's session with the provider, or "" if the provider has none.
-func (s *Session) LogoutURL() string {
+// Logout returns the page that ends the user's session with the provider, or "" if the provider has none. Unless form is nil, the
+// browser must post it to that page.
+func (s *Session) Logout() (page string, form map[string]string) {
 	u, err := url.Parse(s.endpoints.endSession)
 	if err != nil || s.endpoints.endSession == "" {
-		return ""
+		return "", nil
 	}
 
-	q := u.Query()
-	q.Set("client_id", s.provider.config.ClientID)
-	q.Set("post_logout_redirect_uri", strings.TrimSuffix(s.redirectURL, CallbackPath)+"/")
-	if t, _ := s.state(); !s.provider.config.UseIDToken { // a credential for the cluster must not end up in the browser's history
-		q.Set("id_token_hint", t.id)
+	t, _ := s.state()
+	form = map[string]string{
+		"client_id": s.provider.config.ClientID, "id_token_hint": t.id,
+		"post_logout_redirect_uri": strings.TrimSuffix(s.redirectURL, CallbackPath) + "/",
 	}
-	u.RawQuery = q.Encode()
-	return u.String()
+	if s.provider.config.UseIDToken { // a credential for the cluster must not end up in the browser's history
+		return u.String(), form
+	}
+
+	query := u.Query()
+	for name, value := range form {
+		query.Set(name, value)
+	}
+	u.RawQuery = query.Encode()
+	return u.String(), nil
 }
 
 // Rejected returns the error to show if the cluster rejects the session's token. Brokers do not report the reason, so it

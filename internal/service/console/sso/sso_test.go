@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -322,21 +323,73 @@ func TestSessionWithoutRefreshTokenEndsWithItsToken(t *testing.T) {
 	mustFail(t, err, "no refresh token")
 }
 
-func TestLogoutURLNeverContainsTheClusterCredential(t *testing.T) {
+func TestLogoutHasAHintButNoURLWithTheClusterCredential(t *testing.T) {
 	t.Parallel()
 	for _, useID := range []bool{false, true} {
 		e := newEnv(t, func(c *Config) { c.UseIDToken = useID })
 		s := e.login()
-		to := s.LogoutURL()
+		to, form := s.Logout()
 		if strings.Contains(to, e.token(s)) {
 			t.Errorf("UseIDToken %v: %s contains the cluster credential", useID, to)
 		}
-		if got := strings.Contains(to, "id_token_hint"); got == useID {
-			t.Errorf("UseIDToken %v: id_token_hint is present: %v, want %v: %s", useID, got, !useID, to)
+
+		const back = "https://console.example.com/kafka/"
+		inForm := form["id_token_hint"] == e.token(s) && form["post_logout_redirect_uri"] == back
+		inURL := strings.Contains(to, "id_token_hint=ey") && strings.Contains(to, "post_logout_redirect_uri="+url.QueryEscape(back))
+		if inForm != useID || inURL == useID {
+			t.Errorf("UseIDToken %v: got %s and the form %v", useID, to, form)
 		}
-		if want := "post_logout_redirect_uri=" + url.QueryEscape("https://console.example.com/kafka/"); !strings.Contains(to, want) {
-			t.Errorf("UseIDToken %v: %s lacks %s", useID, to, want)
+	}
+}
+
+func TestRefreshSendsScopes(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		granted, refusal string
+		want             []string // of two refreshes
+	}{
+		"granted":   {"api://kafka", "", []string{"api://kafka", "api://kafka"}},
+		"requested": {"", "", []string{"openid kafka", "openid kafka"}},
+		"refused":   {"kafka", "invalid_scope", []string{"kafka", "", ""}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := newEnv(t, func(c *Config) { c.Scopes = []string{"kafka"} })
+			var got []string
+			e.idp.Set(func(b *ssotest.Behavior) {
+				b.Response = func(r map[string]any) { r["scope"] = c.granted }
+				b.Refuse = func(scope string) string {
+					got = append(got, scope)
+					if scope == "" {
+						return ""
+					}
+					return c.refusal
+				}
+			})
+
+			s := e.login()
+			for range 2 {
+				e.advance(time.Hour)
+				e.token(s)
+			}
+			if !slices.Equal(got, c.want) {
+				t.Errorf("the refreshes had the scopes %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+func TestRefusedRefreshesBackOff(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	s := e.login()
+	e.idp.Set(func(b *ssotest.Behavior) { b.Refuse = func(string) string { return "invalid_request" } })
+	e.advance(45 * time.Minute)
+	for _, want := range []time.Duration{retryInterval, 2 * retryInterval, 4 * retryInterval} {
+		next, err := s.Refresh()
+		if err != nil || next != want {
+			t.Fatalf("the next refresh is in %v (%v), want %v", next, err, want)
 		}
+		e.advance(next)
 	}
 }
 

@@ -98,3 +98,9 @@ type RoleChange struct {
 	Members []string `json:"members" doc:"Principals such as User:alice and Group:payments."`
 	Remove  bool     `json:"remove,omitempty" doc:"Remove the members instead of adding them."`
 }
+
+// UserDeletion has the options for deleting a user.
+type UserDeletion struct {
+	DryRun
+	RemoveRoles bool `json:"removeRoles,omitempty" doc:"Also remove the user from the roles that have no DENY."`
+}

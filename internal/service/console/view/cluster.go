@@ -49,8 +49,17 @@ type Features struct {
 
 // ConsolePermissions contains the user's permissions on the console itself.
 type ConsolePermissions struct {
-	AddCluster bool   `json:"addCluster"`
-	Reason     string `json:"reason,omitempty" doc:"Why clusters cannot be added, unless it is only because of read-only mode."`
+	AddCluster bool            `json:"addCluster"`
+	Reason     string          `json:"reason,omitempty" doc:"Why clusters cannot be added, unless it is only because of read-only mode."`
+	Others     []OthersCluster `json:"others" doc:"The added clusters that the user may remove but not use. Listing them needs ALTER."`
+}
+
+// OthersCluster is a cluster that another user has added, or the same user with an earlier password.
+type OthersCluster struct {
+	ID               string   `json:"id"`
+	Name             string   `json:"name"`
+	Owner            string   `json:"owner"`
+	BootstrapServers []string `json:"bootstrapServers"`
 }
 
 // NewCluster is a cluster to be added.

@@ -56,7 +56,8 @@ type SSORedirect struct {
 // LoggedOut is the result of a logout.
 type LoggedOut struct {
 	jsontype.Done
-	URL string `json:"url,omitempty" doc:"Page that also ends the user's session with the identity provider."`
+	URL  string            `json:"url,omitempty" doc:"Page that also ends the user's session with the identity provider."`
+	Form map[string]string `json:"form,omitempty" doc:"Fields that the browser must post to url, instead of opening it."`
 }
 
 // Health is the response of /actuator/health.

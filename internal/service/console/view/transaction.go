@@ -46,6 +46,7 @@ type Transaction struct {
 	Partitions    int                    `json:"partitions"`
 	PartitionList []TransactionPartition `json:"partitionList" doc:"Limited to the first 20 partitions in list responses."`
 	Groups        []string               `json:"groups" doc:"Groups that have consumed everything before the transaction. With read_committed, they are blocked until it ends."`
+	Checked       bool                   `json:"checked" doc:"Whether groups is known. It is not for the first ten seconds."`
 	AsOf          jsontype.Millis        `json:"asOf"`
 }
 

@@ -1,5 +1,5 @@
 // Runs the command-line tools of the built binary against the cluster under test.
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 
 const running = new Set();
@@ -24,6 +24,14 @@ export async function run(name, args, lines) {
   const [code] = await once(process_, "close");
   if (code !== 0) throw new Error(`${name} ended with ${code}: ${text}`);
   return text;
+}
+
+/** Runs one of brolga's own commands, as in brolga("topic create orders"), and returns all that it prints. */
+export function brolga(line, input = "") {
+  const args = [...line.split(" "), "--bootstrap-server", process.env.BOOTSTRAP];
+  const { status, stdout, stderr } = spawnSync(process.env.BROLGA_BINARY, args, { input, encoding: "utf8" });
+  if (status !== 0) throw new Error(`${line} ended with ${status}: ${stderr}`);
+  return stdout + stderr;
 }
 
 /** Stops a tool with SIGINT. */

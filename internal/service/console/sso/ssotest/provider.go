@@ -38,6 +38,8 @@ type Behavior struct {
 	Revoked bool
 	// ReuseCodes accepts an authorization code more than once.
 	ReuseCodes bool
+	// Refuse, if set, returns the error code for a refresh with a scope, or "".
+	Refuse func(scope string) string
 	// Claims, if set, changes the claims of the ID token and the access token before they are signed.
 	Claims func(id, access map[string]any)
 	// Response, if set, changes a token response.
@@ -176,6 +178,11 @@ func (p *Provider) token(r *http.Request) (status int, body map[string]any) {
 	request, valid := p.grants[grant]
 	if r.FormValue("grant_type") == "refresh_token" {
 		valid = valid && !p.behavior.Revoked
+		if p.behavior.Refuse != nil {
+			if code := p.behavior.Refuse(r.FormValue("scope")); code != "" {
+				return http.StatusBadRequest, map[string]any{"error": code}
+			}
+		}
 	} else {
 		valid = valid && oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")) == request.Get("code_challenge") &&
 			r.FormValue("redirect_uri") == request.Get("redirect_uri")

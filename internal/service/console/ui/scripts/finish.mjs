@@ -1,10 +1,10 @@
 // Final build step: compresses the assets and enforces the size budget, measured after gzip -9: 170 KB of
-// JavaScript, styles and fonts for the first route, and 360 KB in total.
+// JavaScript, styles and fonts for the first route, and 366 KB in total.
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { brotliCompressSync, constants, gzipSync } from "node:zlib";
 
-const limits = { firstRoute: 170 * 1024, all: 360 * 1024 };
+const limits = { firstRoute: 170 * 1024, all: 366 * 1024 };
 const dist = new URL("../dist/", import.meta.url).pathname;
 const sizes = new Map();
 

@@ -32,8 +32,14 @@ export async function readEvents(url: string, signal: AbortSignal, onItem: (data
   }
 }
 
-/** Sends a POST request and parses the response as newline-delimited JSON. */
-export async function readNdjson<T>(url: string, body: unknown, signal: AbortSignal, onItem: (event: T) => void): Promise<void> {
+/** Sends a POST request and parses the response as newline-delimited JSON. It throws unless the last event is an end or an error. */
+export async function readNdjson<T extends { end?: unknown; error?: unknown }>(
+  url: string,
+  body: unknown,
+  signal: AbortSignal | undefined,
+  onItem: (event: T) => void,
+  onStart?: (headers: Headers) => void,
+): Promise<void> {
   const response = await fetch(url, {
     method: "POST",
     signal,
@@ -42,9 +48,15 @@ export async function readNdjson<T>(url: string, body: unknown, signal: AbortSig
     body: JSON.stringify(body),
   });
   if (!response.ok || !response.body) throw await failure(response);
+  onStart?.(response.headers);
+
+  let last: T | undefined;
   await readLines(response.body, (line) => {
-    if (line !== "") onItem(JSON.parse(line) as T);
+    if (line === "") return;
+    last = JSON.parse(line) as T;
+    onItem(last);
   });
+  if (!last?.end && !last?.error) throw new Error("the response has ended early");
 }
 
 /** The maximum length of a line, which bounds memory use. */

@@ -92,6 +92,8 @@ export interface LoggedOut {
   risks?: string[];
   /** Page that also ends the user's session with the identity provider. */
   url?: string;
+  /** Fields that the browser must post to url, instead of opening it. */
+  form?: Record<string, string>;
 }
 
 export interface ClusterList {
@@ -150,6 +152,15 @@ export interface ConsolePermissions {
   addCluster: boolean;
   /** Why clusters cannot be added, unless it is only because of read-only mode. */
   reason?: string;
+  /** The added clusters that the user may remove but not use. Listing them needs ALTER. */
+  others: OthersCluster[];
+}
+
+export interface OthersCluster {
+  id: string;
+  name: string;
+  owner: string;
+  bootstrapServers: string[];
 }
 
 export interface NewCluster {
@@ -912,7 +923,7 @@ export interface MessageQuery {
   filter?: string;
   /** Case-insensitive text to find in the key, value or headers. */
   q?: string;
-  /** Default: read_uncommitted. */
+  /** Default: read_uncommitted, but read_committed in a copy or an export. */
   isolation?: Isolation;
   /** Records per page. Default: 50, at most limits.pageSize. In a scan or export, 0 means all. */
   limit?: number;
@@ -1092,7 +1103,7 @@ export interface ExportQuery {
   filter?: string;
   /** Case-insensitive text to find in the key, value or headers. */
   q?: string;
-  /** Default: read_uncommitted. */
+  /** Default: read_uncommitted, but read_committed in a copy or an export. */
   isolation?: Isolation;
   /** Records per page. Default: 50, at most limits.pageSize. In a scan or export, 0 means all. */
   limit?: number;
@@ -1189,7 +1200,7 @@ export interface CommandQuery {
   filter?: string;
   /** Case-insensitive text to find in the key, value or headers. */
   q?: string;
-  /** Default: read_uncommitted. */
+  /** Default: read_uncommitted, but read_committed in a copy or an export. */
   isolation?: Isolation;
   /** Records per page. Default: 50, at most limits.pageSize. In a scan or export, 0 means all. */
   limit?: number;
@@ -1344,7 +1355,7 @@ export interface CopyRange {
   filter?: string;
   /** Case-insensitive text to find in the key, value or headers. */
   q?: string;
-  /** Default: read_uncommitted. */
+  /** Default: read_uncommitted, but read_committed in a copy or an export. */
   isolation?: Isolation;
   /** Records per page. Default: 50, at most limits.pageSize. In a scan or export, 0 means all. */
   limit?: number;
@@ -2229,6 +2240,8 @@ export interface Transaction {
   partitionList: TransactionPartition[];
   /** Groups that have consumed everything before the transaction. With read_committed, they are blocked until it ends. */
   groups: string[];
+  /** Whether groups is known. It is not for the first ten seconds. */
+  checked: boolean;
   asOf: number;
 }
 
@@ -3688,6 +3701,27 @@ export interface NewPassword {
   password: string;
 }
 
+export interface UserDeletion {
+  /** Validate the request and return the equivalent command line without making any change. */
+  dryRun?: boolean;
+  /** Also remove the user from the roles that have no DENY. */
+  removeRoles?: boolean;
+}
+
+export interface DeletedUser {
+  /** Summary of the change. */
+  message: string;
+  /** Equivalent command line. */
+  command: string;
+  /** Whether the request was only validated and nothing was changed. */
+  dryRun: boolean;
+  warnings: string[];
+  /** How the change can destroy records or change access. Only a dry run has them. */
+  risks?: string[];
+  /** The user's roles that have no DENY. */
+  removable: string[];
+}
+
 export interface PartitionerQuery {
   key?: string;
   encoding?: Encoding;
@@ -3926,6 +3960,7 @@ export const routes = {
   getConsolePermissions: { method: "GET", path: "/permissions", form: "application/json", changes: false },
   addCluster: { method: "POST", path: "/clusters", form: "application/json", changes: true },
   removeCluster: { method: "DELETE", path: "/clusters/{cluster}", form: "application/json", changes: true },
+  removeOthersCluster: { method: "DELETE", path: "/added-clusters/{added}", form: "application/json", changes: true },
   getOverview: { method: "GET", path: "/clusters/{cluster}/overview", form: "application/json", changes: false },
   listRecommendations: { method: "GET", path: "/clusters/{cluster}/recommendations", form: "application/json", changes: false },
   testNotification: { method: "POST", path: "/clusters/{cluster}/test-notification", form: "application/json", changes: true },
@@ -3953,6 +3988,7 @@ export const routes = {
   getTopicProducers: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/producers", form: "application/json", changes: false },
   listMessages: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/messages", form: "application/json", changes: false },
   scanMessages: { method: "POST", path: "/clusters/{cluster}/topics/{topic}/messages/scan", form: "application/x-ndjson", changes: false },
+  countMessages: { method: "POST", path: "/clusters/{cluster}/topics/{topic}/messages/count", form: "application/x-ndjson", changes: false },
   exportMessages: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/messages/export", form: "application/octet-stream", changes: false },
   tailMessages: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/messages/tail", form: "text/event-stream", changes: false },
   getMessagesCommand: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/messages/command", form: "application/json", changes: false },
@@ -3962,6 +3998,7 @@ export const routes = {
   produceMessages: { method: "POST", path: "/clusters/{cluster}/topics/{topic}/messages", form: "application/json", changes: true },
   resendMessages: { method: "POST", path: "/clusters/{cluster}/topics/{topic}/messages/resend", form: "application/json", changes: true },
   copyMessages: { method: "POST", path: "/clusters/{cluster}/topics/{topic}/messages/copy", form: "application/x-ndjson", changes: true },
+  stopStream: { method: "POST", path: "/streams/{stream}/stop", form: "application/json", changes: false },
   listSearches: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/searches", form: "application/json", changes: false },
   saveSearch: { method: "POST", path: "/clusters/{cluster}/topics/{topic}/searches", form: "application/json", changes: true },
   removeSearch: { method: "DELETE", path: "/clusters/{cluster}/topics/{topic}/searches/{search}", form: "application/json", changes: true },
@@ -4078,6 +4115,8 @@ export interface Api {
   addCluster: { params: undefined; query: DryRun; body: NewCluster; answer: Done };
   /** Remove a cluster that was added in the console. */
   removeCluster: { params: { cluster: string }; query: DryRun; body: undefined; answer: Done };
+  /** Remove a cluster that another user has added. This needs ALTER. */
+  removeOthersCluster: { params: { added: string }; query: DryRun; body: undefined; answer: Done };
   /** Get the cluster's health and summary statistics. */
   getOverview: { params: { cluster: string }; query: undefined; body: undefined; answer: Overview };
   /** Check the cluster for risky settings, as brolga doctor does. */
@@ -4132,7 +4171,9 @@ export interface Api {
   listMessages: { params: { cluster: string; topic: string }; query: MessageQuery; body: undefined; answer: MessagePage };
   /** Search records. Streams matches, progress events and a final result. Close the connection to cancel. */
   scanMessages: { params: { cluster: string; topic: string }; query: undefined; body: MessageQuery; answer: ScanEvent };
-  /** Export the records that match a query as a file. */
+  /** Count the records that match a query. Streams progress events and a final result. */
+  countMessages: { params: { cluster: string; topic: string }; query: undefined; body: MessageQuery; answer: ScanEvent };
+  /** Export the records that match a query as a file. By default, only committed ones. */
   exportMessages: { params: { cluster: string; topic: string }; query: ExportQuery; body: undefined; answer: undefined };
   /** Stream new records as server-sent events. Use controlTail to pause and resume. */
   tailMessages: { params: { cluster: string; topic: string }; query: TailQuery; body: undefined; answer: TailEvent };
@@ -4148,8 +4189,10 @@ export interface Api {
   produceMessages: { params: { cluster: string; topic: string }; query: DryRun; body: Produce; answer: Produced };
   /** Produce copies of existing records. */
   resendMessages: { params: { cluster: string; topic: string }; query: DryRun; body: Resend; answer: Produced };
-  /** Copy the records that match a query to another topic. Streams progress events and a final result. Close the connection to cancel. */
+  /** Copy the records that match a query to another topic, by default only committed ones. Streams progress events and a final result. */
   copyMessages: { params: { cluster: string; topic: string }; query: DryRun; body: CopyRange; answer: CopyEvent };
+  /** Stop the copy or the redrive whose response has this ID in the header Brolga-Stream. It still sends its final result. */
+  stopStream: { params: { stream: string }; query: undefined; body: undefined; answer: Done };
   /** List the saved searches for a topic. */
   listSearches: { params: { cluster: string; topic: string }; query: undefined; body: undefined; answer: SavedSearches };
   /** Save a search and share it with all console users. */
@@ -4160,7 +4203,7 @@ export interface Api {
   checkFilter: { params: undefined; query: undefined; body: FilterCheck; answer: FilterVerdict };
   /** List dead letters with their origin, error and redrive status. */
   listDeadLetters: { params: { cluster: string; topic: string }; query: DeadLetterQuery; body: undefined; answer: DeadLetterPage };
-  /** Redrive dead letters to their original topics. Streams progress events and a final result. Close the connection to cancel. */
+  /** Redrive dead letters to their original topics. Streams progress events and a final result. */
   redrive: { params: { cluster: string; topic: string }; query: DryRun; body: Redrive; answer: RedriveEvent };
   /** Scan a topic and compute statistics on record sizes, keys and timestamps. Close the connection to cancel. */
   countRecords: { params: { cluster: string; topic: string }; query: undefined; body: StatisticsQuery; answer: StatisticsEvent };
@@ -4325,7 +4368,7 @@ export interface Api {
   /** Change a user's password for all of its mechanisms. */
   setPassword: { params: { cluster: string }; query: DryRun; body: NewPassword; answer: Done };
   /** Delete a user's SCRAM credentials. */
-  deleteUser: { params: { cluster: string; user: string }; query: DryRun; body: undefined; answer: Done };
+  deleteUser: { params: { cluster: string; user: string }; query: UserDeletion; body: undefined; answer: DeletedUser };
   /** Compute the partition for a key, step by step. */
   getPartitioner: { params: undefined; query: PartitionerQuery; body: undefined; answer: Partitioner };
   /** Get the cluster state that tracks progress through the guided tour. */

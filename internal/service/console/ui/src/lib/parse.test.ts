@@ -85,6 +85,7 @@ test("a time is understood or refused, never adjusted", () => {
   inZone("America/New_York", () => {
     for (const [text, want] of [
       ["2027-01-05T06:00:00Z", "2027-01-05T06:00:00Z"],
+      ["2027-01-05", "2027-01-05T05:00:00Z"],
       ["2027-01-05 6:30", "2027-01-05T11:30:00Z"],
       ["2027-01-05 09:05 PM", "2027-01-06T02:05:00Z"],
       ["2027-01-05 12:05 am", "2027-01-05T05:05:00Z"],
@@ -104,7 +105,6 @@ test("a time is understood or refused, never adjusted", () => {
       ["2027-11-07 01:30", /Add -04:00 or -05:00/],
       ["2027-01-05 02:00:00 -05:00 (America/New_York), which is 2027-01-05 06:00:00 UTC", /two different times/],
       ["1969-01-01 00:00", /after 1970/],
-      ["2027-01-05", /Enter a date and a time/],
       ["2027-01-05 06:3", /Enter a date and a time/],
       ["2027-01-05 06:30 EST", /Enter a date and a time/],
       ["09:05 PM", /Enter a date and a time/],

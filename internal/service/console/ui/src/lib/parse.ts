@@ -46,7 +46,8 @@ export function configValue({ type, unit }: { type?: string; unit?: string } = {
     const example = unit === "bytes" ? "1 GiB" : formatAmount("1", unit) && "30 min or 7 days";
     if (!value) return { error: example ? `Enter a whole number of ${unit}, or an amount such as ${example}.` : error };
     // Whichever form was typed, the other one is shown.
-    return { value, meaning: example && (value === text ? formatAmount(value, unit) : `${count(value)} ${unit}`) };
+    const inUnit = unit && !value.startsWith("-") ? `${count(value)} ${unit}` : undefined;
+    return { value, meaning: (value === text && formatAmount(value, unit)) || inUnit };
   };
 }
 

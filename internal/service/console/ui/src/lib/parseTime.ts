@@ -18,7 +18,9 @@ export function parseTime(text: string, zone: Zone, now = Date.now()): Parsed {
   }
 
   const isToday = /^\d\d:\d\d:\d\d$/.test(text); // as recent() prints it
-  const match = pattern.exec(isToday ? `${time(now, zone).slice(0, 10)} ${text}` : text);
+  const isDate = /^\d{4}-\d\d-\d\d$/.test(text);
+  const complete = isDate ? `${text} 00:00` : text;
+  const match = pattern.exec(isToday ? `${time(now, zone).slice(0, 10)} ${text}` : complete);
   if (!match) return { error: "Enter a date and a time, such as 2026-12-31 23:59 or 2026-12-31T23:59:00Z." };
   const [, day, hour, minute, second = "00", fraction = "", half, utc, sign, offsetHours, offsetMinutes = "0"] = match;
 

@@ -33,7 +33,7 @@ const LabPage = lazy(() => import("./lab/LabPage.tsx"));
 
 /** Routes to the pages of a cluster. The page of one item has that item as its key, so that no state carries over to the next. */
 export function ClusterPages() {
-  const { id } = useCluster();
+  const { id, lab } = useCluster();
   return (
     <Suspense fallback={null}>
       <Switch>
@@ -101,9 +101,7 @@ export function ClusterPages() {
         <Route path="/clusters/:id/learn">
           <LearnPage />
         </Route>
-        <Route path="/clusters/:id/lab">
-          <LabPage />
-        </Route>
+        {lab && <Route path="/clusters/:id/lab" component={LabPage} />}
         <Route path="/clusters/:id/docs/*?">{(p) => <DocsPage page={p["*"] || "README"} />}</Route>
         <Route>
           <Empty title="Page not found">Select a page in the sidebar, or press Ctrl-K.</Empty>

@@ -1,7 +1,7 @@
 import { useState } from "react";
 import { Link } from "wouter";
 import type { Live } from "../api/live.ts";
-import type { Cluster, ClusterList, ConsolePermissions, NewCluster } from "../api/types.ts";
+import type { ClusterList, ConsolePermissions, NewCluster, OthersCluster } from "../api/types.ts";
 import { get, seg } from "../api/client.ts";
 import { to } from "../lib/cluster.ts";
 import { count } from "../lib/format.ts";
@@ -10,7 +10,7 @@ import { amount } from "../lib/order.ts";
 import { parseProperties } from "../lib/properties.ts";
 import { ChangeDialog } from "../parts/ChangeDialog.tsx";
 import { Check, Field } from "../parts/Field.tsx";
-import { Page } from "../parts/Page.tsx";
+import { Page, Section } from "../parts/Page.tsx";
 import { Empty, PlainTable } from "../parts/Plain.tsx";
 import { Status } from "../parts/Status.tsx";
 
@@ -19,9 +19,9 @@ const levels = { online: "good", degraded: "bad", connecting: "info", offline: "
 
 /** Lists the configured clusters and lets the user add or remove them. */
 export function ClustersPage({ list }: { list: Live<ClusterList> }) {
-  const permissions = useLoad("permissions", (signal) => get<ConsolePermissions>("/permissions", {}, signal), 5000).data;
+  const { data: permissions, reload } = useLoad("permissions", (signal) => get<ConsolePermissions>("/permissions", {}, signal), 5000);
   const [adding, setAdding] = useState(false);
-  const [removing, setRemoving] = useState<Cluster>();
+  const [removing, setRemoving] = useState<{ name: string; path: string }>();
 
   return (
     <Page
@@ -66,7 +66,11 @@ export function ClustersPage({ list }: { list: Live<ClusterList> }) {
             <td>{sources[cluster.source]}</td>
             <td>
               {cluster.source === "added" && (
-                <button type="button" className="btn small" onClick={() => setRemoving(cluster)}>
+                <button
+                  type="button"
+                  className="btn small"
+                  onClick={() => setRemoving({ name: cluster.name, path: `/clusters/${seg(cluster.id)}` })}
+                >
                   Remove
                 </button>
               )}
@@ -75,6 +79,10 @@ export function ClustersPage({ list }: { list: Live<ClusterList> }) {
         )}
       </PlainTable>
       {permissions?.reason && <p className="muted">{permissions.reason}</p>}
+      <OthersClusters
+        all={permissions?.others ?? []}
+        onRemove={(cluster) => setRemoving({ name: cluster.name, path: `/added-clusters/${seg(cluster.id)}` })}
+      />
       {adding && <AddCluster onClose={() => setAdding(false)} />}
       {removing && (
         <ChangeDialog
@@ -82,12 +90,46 @@ export function ClustersPage({ list }: { list: Live<ClusterList> }) {
           action="Remove"
           danger
           onClose={() => setRemoving(undefined)}
-          change={{ method: "DELETE", path: `/clusters/${seg(removing.id)}` }}
+          onDone={reload}
+          change={{ method: "DELETE", path: removing.path }}
         >
           <p>The cluster will be removed from this console. The cluster itself is not affected.</p>
         </ChangeDialog>
       )}
     </Page>
+  );
+}
+
+/** Lists the added clusters that the user may remove, but not open. */
+function OthersClusters({ all, onRemove }: { all: OthersCluster[]; onRemove: (cluster: OthersCluster) => void }) {
+  if (all.length === 0) return null;
+  return (
+    <Section title="Added with other logins">
+      <p className="muted">Only the user who added a cluster can open it. After a change of password, that user must add it again.</p>
+      <PlainTable
+        label="Added with other logins"
+        rows={all}
+        columns={[
+          { title: "Name", value: (cluster) => cluster.name },
+          { title: "Added by", value: (cluster) => cluster.owner },
+          { title: "Bootstrap servers", value: (cluster) => cluster.bootstrapServers.join(", ") },
+          { title: "" },
+        ]}
+      >
+        {(cluster) => (
+          <tr key={cluster.id}>
+            <td className="wrap">{cluster.name}</td>
+            <td className="wrap">{cluster.owner}</td>
+            <td className="mono wrap">{cluster.bootstrapServers.join(", ")}</td>
+            <td>
+              <button type="button" className="btn small" onClick={() => onRemove(cluster)}>
+                Remove
+              </button>
+            </td>
+          </tr>
+        )}
+      </PlainTable>
+    </Section>
   );
 }
 
@@ -122,12 +164,15 @@ function AddCluster({ onClose }: { onClose: () => void }) {
     schemaRegistry: registry.url.trim() ? registry : undefined,
   };
 
+  const serversInFile = body.properties?.["bootstrap.servers"];
+  const complete = name && body.properties && (bootstrapServers.length > 0 || serversInFile);
+
   return (
     <ChangeDialog
       title="Add cluster"
       action="Add"
       onClose={onClose}
-      change={name && bootstrapServers.length > 0 && body.properties ? { method: "POST", path: "/clusters", body } : undefined}
+      change={complete ? { method: "POST", path: "/clusters", body } : undefined}
     >
       {(dryRun) => (
         <>
@@ -135,7 +180,12 @@ function AddCluster({ onClose }: { onClose: () => void }) {
             <input className="input" data-first value={name} onChange={(e) => setName(e.target.value)} />
           </Field>
           <Field label="Bootstrap servers" hint="Comma-separated list of host:port pairs">
-            <input className="input mono" placeholder="localhost:9092" value={servers} onChange={(e) => setServers(e.target.value)} />
+            <input
+              className="input mono"
+              placeholder={serversInFile ?? "localhost:9092"}
+              value={servers}
+              onChange={(e) => setServers(e.target.value)}
+            />
           </Field>
           <Field
             label="Client properties"

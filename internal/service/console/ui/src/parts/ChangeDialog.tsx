@@ -3,7 +3,7 @@ import { ApiError, request } from "../api/client.ts";
 import type { Done } from "../api/types.ts";
 import { plural } from "../lib/format.ts";
 import { itemsOf, type Outcome } from "../lib/results.ts";
-import { announce } from "../lib/toast.ts";
+import { announce, toast } from "../lib/toast.ts";
 import { Command } from "./Command.tsx";
 import { Dialog, DialogButtons } from "./Dialog.tsx";
 import { Check, Field } from "./Field.tsx";
@@ -14,6 +14,7 @@ import { Note } from "./Status.tsx";
 export interface Change {
   method: "POST" | "PATCH" | "DELETE";
   path: string;
+  query?: Record<string, boolean>;
   body?: unknown;
 }
 
@@ -83,10 +84,10 @@ export function useDryRun<T extends Done>(change: Change | undefined, live = fal
     }
 
     const stop = new AbortController();
-    const { method, path, body } = JSON.parse(key) as Change;
+    const { method, path, query, body } = JSON.parse(key) as Change;
     let timer = 0;
     const send = async () => {
-      const outcome: DryRun<T> = await request<T>(method, path, { dryRun: true }, body, stop.signal).then(
+      const outcome: DryRun<T> = await request<T>(method, path, { ...query, dryRun: true }, body, stop.signal).then(
         (result) => ({ result }),
         (e: unknown) => ({ error: ApiError.of(e) }),
       );
@@ -163,13 +164,14 @@ export function ChangeDialog<T extends Outcome = Done>(props: Props<T>) {
       }
 
       const body = props.finalBody ? await props.finalBody(latest.result) : props.change.body;
-      const result = await request<T>(props.change.method, props.change.path, {}, body);
+      const result = await request<T>(props.change.method, props.change.path, props.change.query, body);
       announce(result);
       props.onDone?.(result);
       if (itemsOf(result).every((item) => item.ok)) props.onClose();
       else setFailed({ title: props.title, result });
     } catch (thrown) {
       if (mounted.current) setSubmitError(ApiError.of(thrown));
+      else toast("bad", `${props.title}: ${ApiError.of(thrown).message}`);
     } finally {
       if (mounted.current) setBusy(false);
     }

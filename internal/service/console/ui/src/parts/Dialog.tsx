@@ -9,13 +9,15 @@ interface Props {
   wide?: boolean;
   /** Set if what the user types is not worth keeping, as in a search. */
   transient?: boolean;
+  /** Set while the dialog shows work that only its own button may end. */
+  locked?: boolean;
 }
 
 /**
  * A modal based on the native dialog element, which traps focus and closes on Escape. A click beside it closes it too, unless that would
  * discard input.
  */
-export function Dialog({ title, onClose, children, wide = false, transient = false }: Props) {
+export function Dialog({ title, onClose, children, wide = false, transient = false, locked = false }: Props) {
   const ref = useRef<HTMLDialogElement>(null);
   const edited = useRef(false);
   const titleId = useId();
@@ -42,19 +44,22 @@ export function Dialog({ title, onClose, children, wide = false, transient = fal
       aria-labelledby={titleId}
       onCancel={(e) => {
         e.preventDefault(); // the parent closes the dialog by unmounting it
-        onClose();
+        if (!locked) onClose();
       }}
+      // A browser lets a page ignore Escape only once.
+      onClose={() => locked && ref.current?.showModal()}
       onInput={() => {
         edited.current = !transient;
       }}
       onMouseDown={(e) => {
         // A press on the backdrop has the dialog element itself as its target.
-        if (e.target === ref.current && !edited.current) onClose();
+        const beside = e.target === ref.current && e.detail < 2; // a double click may have opened or resized the dialog
+        if (beside && !edited.current && !locked) onClose();
       }}
     >
       <div className={css.head}>
         <h2 id={titleId}>{title}</h2>
-        <button type="button" className="btn quiet small" aria-label="Close" onClick={onClose}>
+        <button type="button" className="btn quiet small" aria-label="Close" disabled={locked} onClick={onClose}>
           <Icon name="close" />
         </button>
       </div>

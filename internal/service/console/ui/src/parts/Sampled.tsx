@@ -23,8 +23,16 @@ export function Sampled({ staleSince, children }: { staleSince: number | undefin
 
 export const brokerStateLabel = (state: BrokerState) => (state === "down" ? "offline" : state);
 
-/** The observed state of a broker. */
-export function BrokerStatus({ state, pill = false }: { state: BrokerState; pill?: boolean }) {
+/** The observed state of a broker. mode says why it is out of service, if it is. */
+export function BrokerStatus({ state, mode, pill = false }: { state: BrokerState; mode?: string; pill?: boolean }) {
+  if (mode && state === "online") {
+    return (
+      <Status level="info" pill={pill}>
+        {mode}
+      </Status>
+    );
+  }
+
   const problemLevel = state === "fenced" ? "warning" : "bad";
   return (
     <Status level={state === "online" ? "good" : problemLevel} pill={pill}>

@@ -67,7 +67,7 @@ function Shell({ meta }: { meta: Meta }) {
     () => ({
       id,
       readOnly,
-      lab: meta.lab,
+      lab: meta.lab && id === meta.defaultCluster,
       transactions,
       connect,
       schemaRegistry,

@@ -1,10 +1,11 @@
 import { Link, useLocation } from "wouter";
-import { get, post } from "../api/client.ts";
+import { ApiError, get, post } from "../api/client.ts";
 import type { Features, LoggedOut, Meta } from "../api/types.ts";
 import { api, type ClusterContext, to, useCluster } from "../lib/cluster.ts";
 import { useLoad } from "../lib/load.ts";
 import { change, useSettings } from "../lib/settings.ts";
 import { discardDrafts } from "../lib/storage.ts";
+import { toast } from "../lib/toast.ts";
 import { Icon, type IconName } from "../parts/Icon.tsx";
 import icon from "../icon.svg";
 import css from "./Shell.module.css";
@@ -65,10 +66,26 @@ function usePagesInUse(cluster: string): string[] | undefined {
 }
 
 async function logOut(): Promise<void> {
-  const done = await post<LoggedOut>("/logout").catch(() => undefined);
+  let done: LoggedOut | undefined;
+  try {
+    done = await post<LoggedOut>("/logout");
+  } catch (e) {
+    const problem = ApiError.of(e);
+    if (problem.code !== "UNAUTHENTICATED") return toast("bad", `You are still logged in. ${problem.message}`);
+  }
+
   discardDrafts();
-  if (done?.url) location.assign(done.url);
+  if (done?.url && done.form) postForm(done.url, done.form);
+  else if (done?.url) location.assign(done.url);
   else location.reload();
+}
+
+/** Opens a page with a POST request, whose fields the browser's history does not keep. */
+function postForm(action: string, fields: Record<string, string>): void {
+  const form = Object.assign(document.createElement("form"), { method: "POST", action, hidden: true });
+  for (const [name, value] of Object.entries(fields)) form.append(Object.assign(document.createElement("input"), { name, value }));
+  document.body.append(form);
+  form.submit();
 }
 
 interface Props {

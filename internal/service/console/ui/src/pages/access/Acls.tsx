@@ -13,7 +13,7 @@ import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Field, Search } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Empty } from "../../parts/Plain.tsx";
-import { Status } from "../../parts/Status.tsx";
+import { Note, Status } from "../../parts/Status.tsx";
 import { TextField, useInput } from "../../parts/TextField.tsx";
 import { PresetDialog } from "./PresetDialog.tsx";
 import { hostLabel, resourceNames, resources, target } from "./resources.ts";
@@ -152,12 +152,17 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
   const name = useInput(acl.resource === "TOPIC" ? parseTopicPattern : parseId);
 
   const update = (patch: Partial<ACL>) => setAcl({ ...acl, ...patch });
-  // The operation and pattern type that were selected may not apply to the new resource.
-  const selectResource = (resource: ACLResource) => update({ resource, operation: resources[resource].operations[0], pattern: "LITERAL" });
+  // If the selected operation does not apply to the resource, the user must choose another.
+  const operations = ["ALL", ...resources[acl.resource].operations];
+  const hasOperation = operations.includes(acl.operation);
 
   const isCluster = acl.resource === "CLUSTER";
-  const body: ACL = { ...acl, principal: principal.value ?? "", name: isCluster ? "" : (name.value ?? ""), host: host.value ?? "" };
-  const ready = body.principal && (body.name || isCluster) && valid(host);
+  const resource: Pick<ACL, "name" | "pattern"> = isCluster
+    ? { name: "", pattern: "LITERAL" }
+    : { name: name.value ?? "", pattern: acl.pattern };
+  const body: ACL = { ...acl, ...resource, principal: principal.value ?? "", host: host.value ?? "" };
+  const ready = body.principal && hasOperation && (body.name || isCluster) && valid(host);
+  const looksLikePrefix = body.pattern === "LITERAL" && /.[._*-]$/.test(body.name);
 
   return (
     <ChangeDialog
@@ -189,14 +194,19 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
               </select>
             </Field>
             <Field label="Operation">
-              <select className="input" value={acl.operation} onChange={(e) => update({ operation: e.target.value as ACLOperation })}>
-                {["ALL", ...resources[acl.resource].operations].map((o) => (
+              <select
+                className="input"
+                value={hasOperation ? acl.operation : ""}
+                onChange={(e) => update({ operation: e.target.value as ACLOperation })}
+              >
+                {!hasOperation && <option value="" label="Select one" disabled />}
+                {operations.map((o) => (
                   <option key={o}>{o}</option>
                 ))}
               </select>
             </Field>
             <Field label="Resource">
-              <select className="input" value={acl.resource} onChange={(e) => selectResource(e.target.value as ACLResource)}>
+              <select className="input" value={acl.resource} onChange={(e) => update({ resource: e.target.value as ACLResource })}>
                 {resourceNames.map((r) => (
                   <option key={r} value={r}>
                     {resources[r].name}
@@ -216,6 +226,7 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
               </Field>
             </div>
           )}
+          {looksLikePrefix && <Note level="info">This matches only the name {body.name} itself. To match a prefix, select Prefixed.</Note>}
           <TextField
             label="Host"
             hint="An IP address or a CIDR range such as 10.0.0.0/8. Leave empty for any host"

@@ -1,6 +1,6 @@
 import { useState } from "react";
 import { get, seg } from "../../api/client.ts";
-import type { ScramMechanism, User, UserList } from "../../api/types.ts";
+import type { DeletedUser, ScramMechanism, User, UserList } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
@@ -9,7 +9,7 @@ import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
-import { Field } from "../../parts/Field.tsx";
+import { Check, Field } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Empty } from "../../parts/Plain.tsx";
 import { TextField, useInput } from "../../parts/TextField.tsx";
@@ -56,21 +56,7 @@ export function Users() {
       {editing !== undefined && mechanisms && (
         <PasswordDialog user={editing} mechanisms={mechanisms} onClose={() => setEditing(undefined)} onDone={users.reload} />
       )}
-      {deleting && (
-        <ChangeDialog
-          title={`Delete ${deleting}`}
-          action="Delete"
-          danger
-          onClose={() => setDeleting(undefined)}
-          onDone={users.reload}
-          change={{ method: "DELETE", path: api(id, `/users/${seg(deleting)}`) }}
-        >
-          <p>
-            {deleting} will no longer be able to authenticate. A brolga cluster also closes the user's connections and revokes its
-            delegation tokens. The user's ACLs are not affected.
-          </p>
-        </ChangeDialog>
-      )}
+      {deleting && <DeleteDialog user={deleting} onClose={() => setDeleting(undefined)} onDone={users.reload} />}
     </>
   );
 }
@@ -162,6 +148,33 @@ function PasswordDialog({ user, mechanisms, onClose, onDone }: PasswordProps) {
                 ))}
               </select>
             </Field>
+          )}
+        </>
+      )}
+    </ChangeDialog>
+  );
+}
+
+function DeleteDialog({ user, onClose, onDone }: { user: string; onClose: () => void; onDone: () => void }) {
+  const { id } = useCluster();
+  const [removeRoles, setRemoveRoles] = useState(false);
+  return (
+    <ChangeDialog<DeletedUser>
+      title={`Delete ${user}`}
+      action="Delete"
+      danger
+      onClose={onClose}
+      onDone={onDone}
+      change={{ method: "DELETE", path: api(id, `/users/${seg(user)}`), query: { removeRoles } }}
+    >
+      {({ result }) => (
+        <>
+          <p>
+            {user} will no longer be able to authenticate. A brolga cluster also closes the user's connections and revokes its delegation
+            tokens. The user's ACLs are not affected.
+          </p>
+          {(removeRoles || Boolean(result?.removable.length)) && (
+            <Check label={`Remove from the roles ${result?.removable.join(", ") ?? ""}`} checked={removeRoles} onChange={setRemoveRoles} />
           )}
         </>
       )}

@@ -58,7 +58,16 @@ export function Topics({ backup, onClose, onRestored }: Props) {
           }
         </Show>
       )}
-      {restoring && <RestoreDialog topic={restoring} onClose={() => setRestoring(undefined)} onDone={onRestored} />}
+      {restoring && (
+        <RestoreDialog
+          topic={restoring}
+          onClose={() => setRestoring(undefined)}
+          onDone={() => {
+            loaded.reload();
+            onRestored();
+          }}
+        />
+      )}
     </Section>
   );
 }

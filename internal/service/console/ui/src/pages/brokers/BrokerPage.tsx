@@ -19,6 +19,7 @@ import { Note, Status } from "../../parts/Status.tsx";
 import { Tabs } from "../../parts/Tabs.tsx";
 import { HiddenSizes, useLiveness } from "../../shell/Health.tsx";
 import { Address } from "./Address.tsx";
+import { useBrokerModes } from "./brokerModes.ts";
 
 const MetricsTab = lazy(() => import("./MetricsTab.tsx"));
 
@@ -27,6 +28,7 @@ export default function BrokerPage({ broker, tab }: { broker: number; tab: strin
   const { id } = useCluster();
   const live = useLive<Broker>({ kind: "broker", cluster: id, broker });
   const details = live.data;
+  const mode = useBrokerModes()(broker);
 
   return (
     <Page
@@ -35,7 +37,7 @@ export default function BrokerPage({ broker, tab }: { broker: number; tab: strin
       aside={
         details && (
           <span className="row muted">
-            <BrokerStatus state={details.state} pill /> <Address of={details} />
+            <BrokerStatus state={details.state} mode={mode} pill /> <Address of={details} />
             {details.controller && " · controller"}
           </span>
         )

@@ -19,12 +19,14 @@ import { ReassignmentList } from "./ReassignmentList.tsx";
 import { ReassignDialog } from "./ReassignDialog.tsx";
 import { Address, firstAddress } from "./Address.tsx";
 import { InternalPartitions } from "./InternalPartitions.tsx";
+import { useBrokerModes } from "./brokerModes.ts";
 
 /** The Brokers page: brokers, the metadata quorum and reassignments. */
 export default function BrokersPage() {
   const { id, denied } = useCluster();
   const [reassigning, setReassigning] = useState(false);
   const live = useLive<BrokerList>({ kind: "brokers", cluster: id });
+  const modeOf = useBrokerModes();
 
   return (
     <Page
@@ -43,7 +45,7 @@ export default function BrokersPage() {
               rows={list.brokers}
               columns={[
                 { title: "Broker", value: (b) => b.id },
-                { title: "State", value: (b) => (b.online && b.problem) || brokerStateLabel(b.state) },
+                { title: "State", value: (b) => (b.online && (b.problem || modeOf(b.id))) || brokerStateLabel(b.state) },
                 { title: "Address", value: firstAddress },
                 { title: "Rack", value: (b) => b.rack },
                 { title: "Leaders", num: true, value: (b) => b.leaders },
@@ -55,7 +57,7 @@ export default function BrokersPage() {
                 { title: "Records in", num: true, value: (b) => amount(b.in) },
               ]}
             >
-              {(b) => <Row key={b.id} broker={b} />}
+              {(b) => <Row key={b.id} broker={b} mode={modeOf(b.id)} />}
             </PlainTable>
             <HiddenSizes />
             <InternalPartitions />
@@ -69,7 +71,7 @@ export default function BrokersPage() {
   );
 }
 
-function Row({ broker }: { broker: BrokerRow }) {
+function Row({ broker, mode }: { broker: BrokerRow; mode: string }) {
   const { id } = useCluster();
   return (
     <tr>
@@ -78,7 +80,11 @@ function Row({ broker }: { broker: BrokerRow }) {
         {broker.controller && <span className="muted"> controller</span>}
       </td>
       <td className="wrap">
-        {broker.online && broker.problem ? <Status level="warning">{broker.problem}</Status> : <BrokerStatus state={broker.state} />}
+        {broker.online && broker.problem ? (
+          <Status level="warning">{broker.problem}</Status>
+        ) : (
+          <BrokerStatus state={broker.state} mode={mode} />
+        )}
       </td>
       <td className="mono wrap">
         <Address of={broker} />

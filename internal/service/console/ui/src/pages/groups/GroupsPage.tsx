@@ -14,6 +14,7 @@ import { Page } from "../../parts/Page.tsx";
 import { Empty } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { GroupTable } from "./GroupTable.tsx";
+import { Download } from "../../parts/Download.tsx";
 
 /** The maximum number of groups in one delete request. */
 const maxBulkDelete = 5000;
@@ -80,9 +81,9 @@ export default function GroupsPage() {
       title="Consumer groups"
       aside={live.data && <span className="muted">{count(live.data.total)}</span>}
       actions={
-        <a className="btn" href={address(api(id, "/groups.csv"), filter)} download>
+        <Download className="btn" href={address(api(id, "/groups.csv"), filter)}>
           CSV
-        </a>
+        </Download>
       }
     >
       <div className="row">

@@ -199,14 +199,14 @@ export const steps: Step[] = [
     instructions: (names) =>
       names.lab ? (
         <>
-          Create <code>{names.topic}</code> again with replication factor 3, stop a broker on the{" "}
-          <Link href={to.cluster(names.cluster, "lab")}>Lab page</Link>, and describe the topic:
+          <AddReplicas {...names} /> Stop a broker on the <Link href={to.cluster(names.cluster, "lab")}>Lab page</Link>, and describe the
+          topic:
         </>
       ) : (
         <>
-          This step needs three brokers, as in {threeBrokers(names)}. Create <code>{names.topic}</code> again with replication factor 3.
-          Stop a broker, for example with <code>docker compose -f docker-compose-multiple-kafka.yml stop kafka3</code> in the directory of
-          that file, and describe the topic:
+          This step needs three brokers, as in {threeBrokers(names)}. <AddReplicas {...names} /> Stop a broker, for example with{" "}
+          <code>docker compose -f docker-compose-multiple-kafka.yml stop kafka3</code> in the directory of that file, and describe the
+          topic:
         </>
       ),
     command: (n) => `brolga topic describe ${quoted(n.topic)}`,
@@ -240,3 +240,13 @@ export const steps: Step[] = [
     },
   },
 ];
+
+/** Creating the topic again would reset the progress. */
+function AddReplicas({ cluster, topic }: Names) {
+  return (
+    <>
+      If <code>{topic}</code> has one replica, set its replication factor to 3 with Reassign partitions on the{" "}
+      <Link href={to.cluster(cluster, "brokers")}>Brokers page</Link>.
+    </>
+  );
+}

@@ -30,6 +30,9 @@ const orDefault =
   (text) =>
     ["*", "<default>"].includes(parse(text).value ?? "") ? { error: "Leave this field empty for the default." } : parse(text);
 
+/** In bytes per second. Below it, a client waits for more than ten seconds after one batch of the default size. */
+const minUsableRate = 1500;
+
 interface Props {
   /** The quota to edit. Without one, the user names the entity. */
   quota?: Quota;
@@ -67,6 +70,8 @@ export function QuotaDialog({ quota, all, onClose, onDone }: Props) {
     set: changed.flatMap(({ key, value }) => (value === undefined ? [] : [{ key, value }])),
     remove: changed.filter((f) => f.value === undefined).map((f) => f.key),
   };
+  const isDefault = Object.values(entity).includes("");
+  const tooLow = body.set?.filter(({ key, value }) => isByteRate(key) && value < minUsableRate) ?? [];
   const complete = changed.length > 0 && named && valid(...fields);
 
   return (
@@ -101,6 +106,12 @@ export function QuotaDialog({ quota, all, onClose, onDone }: Props) {
           placeholder="Not set"
           input={field}
         />
+      ))}
+      {isDefault && changed.length > 0 && <Note level="warning">This default applies to every client without a quota of its own.</Note>}
+      {tooLow.map(({ key, value }) => (
+        <Note key={key} level="warning">
+          {quotaKinds[key].name} of {formatQuota(key, value)} all but stops a client. A number without a unit is in bytes.
+        </Note>
       ))}
       {!quota &&
         changed.map(

@@ -31,7 +31,8 @@ export function quotaValue(key: QuotaKey): Parser<number> {
     if (text === "unlimited") return { value: Number.MAX_VALUE };
     const amount = text.replace(key === "request_percentage" ? / ?%$/ : / ?\/s$/i, "");
     const value = parseDecimal(parseAmount(amount, isByteRate(key) ? "bytes" : undefined));
-    return value && Number.isFinite(value) ? { value } : { error: `Enter a positive number. ${quotaKinds[key].hint}.` };
+    if (!value || !Number.isFinite(value)) return { error: `Enter a positive number. ${quotaKinds[key].hint}.` };
+    return { value, meaning: formatQuota(key, value) };
   };
 }
 

@@ -119,7 +119,7 @@ const entries = (text: string) =>
 
 function parseInterval(text: string) {
   const parsed = parseMs(text);
-  return parsed.value ? integer(100, 3_600_000)(parsed.value) : parsed;
+  return parsed.value ? { ...integer(100, 3_600_000)(parsed.value), meaning: parsed.meaning } : parsed;
 }
 
 function SubscriptionDialog({ from: initial, taken, onClose, onDone }: DialogProps) {

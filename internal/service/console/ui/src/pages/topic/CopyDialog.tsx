@@ -1,15 +1,17 @@
-import { type FormEvent, useRef, useState } from "react";
-import { address, ApiError, seg } from "../../api/client.ts";
-import { readNdjson } from "../../api/sse.ts";
+import { type FormEvent, useState } from "react";
+import { seg } from "../../api/client.ts";
 import type { CopyEvent, CopyProgress, CopyRange } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
-import { count } from "../../lib/format.ts";
+import { count, plural } from "../../lib/format.ts";
 import { announce } from "../../lib/toast.ts";
 import { Dialog, DialogButtons } from "../../parts/Dialog.tsx";
 import { Check, Field } from "../../parts/Field.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { TrimmedInput } from "../../parts/TextField.tsx";
+import { useLongWork } from "./longWork.ts";
 import { apiQuery, type View } from "./messageQuery.ts";
+import { type RecordCount, useRecordCount } from "./recordCount.ts";
+import { StopButton } from "./StopButton.tsx";
 
 /** Copies all records that match the current view to another topic. */
 export function CopyDialog({ topic, view, onClose }: { topic: string; view: View; onClose: () => void }) {
@@ -20,55 +22,34 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
   const [allowExpired, setAllowExpired] = useState(false);
   const [addOriginHeaders, setAddOriginHeaders] = useState(true);
   const [progress, setProgress] = useState<CopyProgress>();
-  const [error, setError] = useState<ApiError>();
-  const [busy, setBusy] = useState(false);
-  const stop = useRef<AbortController>(null);
+  const work = useLongWork<CopyEvent>();
 
   const position = view.position === "newest" || view.position === "live" ? "oldest" : view.position;
-  // A limit of 0 copies all matches.
-  const body: CopyRange = {
-    ...apiQuery({ ...view, position }),
-    limit: 0,
-    to,
-    keepPartition,
-    keepTimestamp,
-    allowExpired,
-    addOriginHeaders,
-  };
+  const query = { ...apiQuery({ ...view, position }), limit: 0 }; // a limit of 0 copies all matches
+  const counted = useRecordCount(topic, query);
+  const error = work.error ?? counted.error;
 
-  const run = async (e: FormEvent) => {
+  const run = (e: FormEvent) => {
     e.preventDefault();
-    if (busy) return;
-
-    stop.current = new AbortController();
-    setBusy(true);
-    setError(undefined);
     setProgress(undefined);
 
-    try {
-      await readNdjson<CopyEvent>(address(api(id, `/topics/${seg(topic)}/messages/copy`)), body, stop.current.signal, (event) => {
-        if (event.progress) setProgress(event.progress);
-        if (event.error) setError(new ApiError(event.error.code, event.error.message, event.error.hint));
-        if (event.end) {
-          announce({ ...event.end, warnings: [] }, event.end.warnings.join(" ")); // they are about records that were not copied
-          onClose();
-        }
-      });
-    } catch (problem) {
-      setError(ApiError.of(problem));
-    }
-    setBusy(false);
-  };
-
-  const close = () => {
-    stop.current?.abort();
-    onClose();
+    const body: CopyRange = { ...query, to, keepPartition, keepTimestamp, allowExpired, addOriginHeaders };
+    void work.run(api(id, `/topics/${seg(topic)}/messages/copy`), body, (event) => {
+      if (event.progress) setProgress(event.progress);
+      if (event.end) {
+        announce({ ...event.end, warnings: [] }, event.end.warnings.join(" ")); // they are about records that were not copied
+        onClose();
+      }
+    });
   };
 
   return (
-    <Dialog title={`Copy records from ${topic}`} onClose={close}>
-      <form className="stack" onSubmit={(e) => void run(e)}>
-        <p>All records that match the current partitions, start position, search and filter will be copied to another topic.</p>
+    <Dialog title={`Copy records from ${topic}`} onClose={onClose} locked={work.running}>
+      <form className="stack" onSubmit={run}>
+        <p>
+          <strong>{countText(counted)}</strong> The copy takes all that match the current partitions, start position, search and filter,{" "}
+          {view.isolation === "read_committed" ? "except" : "including"} those of aborted and open transactions.
+        </p>
         <Field label="Destination topic" hint="The topic must already exist">
           <TrimmedInput data-first value={to} onChange={setTo} />
         </Field>
@@ -76,7 +57,7 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
         <Check label="Keep timestamps" checked={keepTimestamp} onChange={setKeepTimestamp} />
         {keepTimestamp && <Check label="Allow expired records" checked={allowExpired} onChange={setAllowExpired} />}
         <Check label="Add headers with the source topic, partition and offset" checked={addOriginHeaders} onChange={setAddOriginHeaders} />
-        {progress && (
+        {progress && work.running && (
           <p role="status">
             {count(progress.written)} written, {count(progress.scanned)} of {count(progress.total)} scanned
           </p>
@@ -87,14 +68,19 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
           </Note>
         )}
         <DialogButtons>
-          <button type="button" className="btn" onClick={close}>
-            {busy ? "Stop" : "Cancel"}
-          </button>
-          <button type="submit" className="btn primary" disabled={!to || busy}>
+          <StopButton work={work} onClose={onClose} />
+          <button type="submit" className="btn primary" disabled={!to || !counted.ended || work.running}>
             Copy
           </button>
         </DialogButtons>
       </form>
     </Dialog>
   );
+}
+
+function countText({ progress, ended, error }: RecordCount): string {
+  if (error) return "The records could not be counted.";
+  if (!progress) return "Counting…";
+  if (!ended) return `Counting: ${count(progress.matched)} so far…`;
+  return `${progress.complete ? "" : "At least "}${plural(progress.matched, "record")} will be copied.`;
 }

@@ -17,6 +17,7 @@ import { Empty, Facts } from "../../parts/Plain.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { readDeserializers } from "./deserializers.ts";
 import { RedriveDialog } from "./RedriveDialog.tsx";
+import { StoppedEarly } from "./StoppedEarly.tsx";
 
 const writers: Record<Origin["by"], string> = {
   connect: "Kafka Connect",
@@ -154,9 +155,10 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
       </div>
       {loaded.data?.problem && <Note level="warning">Failed to load the redrive history: {loaded.data.problem}</Note>}
       {loaded.data?.progress.warning && <Note level="warning">{loaded.data.progress.warning}</Note>}
+      {loaded.data && <StoppedEarly progress={loaded.data.progress} />}
       <Show of={loaded}>
         {(page) =>
-          page.letters.length === 0 ? (
+          page.letters.length === 0 && !page.next && !page.previous ? (
             <Empty title={q ? "No matching records" : "No dead letters"} guide="use/console">
               Records appear here when a consumer fails to process them and writes them to this topic.
             </Empty>

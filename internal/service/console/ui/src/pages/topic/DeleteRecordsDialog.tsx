@@ -2,6 +2,7 @@ import { useState } from "react";
 import { seg } from "../../api/client.ts";
 import type { DeletedRecords, DeleteRecords, Topic } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
+import { useDebounced } from "../../lib/debounce.ts";
 import { count, minus, plural } from "../../lib/format.ts";
 import { amount } from "../../lib/order.ts";
 import { parseOffset } from "../../lib/parse.ts";
@@ -10,8 +11,10 @@ import { useSettings } from "../../lib/settings.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
+import { Note } from "../../parts/Status.tsx";
 import { TextField, useInput } from "../../parts/TextField.tsx";
 import { TimeInput } from "../../parts/TimeInput.tsx";
+import { useRecordCount } from "./recordCount.ts";
 
 type Mode = "offset" | "time" | "all";
 
@@ -74,6 +77,7 @@ export function DeleteRecordsDialog({ topic, onClose, onDone }: { topic: Topic; 
             )}
           </div>
           {mode === "time" && when.value && <p>Records before this time will be deleted: {when.meaning}.</p>}
+          {mode === "time" && when.value && <OlderRecords topic={topic.name} before={when.value} partitions={body?.partitions} />}
           {dryRun.result?.partitions.some((p) => !p.problem) && (
             <PlainTable
               label="Records to delete"
@@ -100,6 +104,25 @@ export function DeleteRecordsDialog({ topic, onClose, onDone }: { topic: Topic; 
       )}
     </ChangeDialog>
   );
+}
+
+/** Counts the records that stay although they are older than a time, because a newer one precedes them in their partition. */
+function OlderRecords({ topic, before, partitions }: { topic: string; before: string; partitions?: number[] }) {
+  const settled = useDebounced(before) === before;
+  const query = { position: "time" as const, timestamp: before, partitions, filter: `timestamp < ${before}` };
+  const { progress, ended, error } = useRecordCount(topic, settled ? query : undefined);
+
+  const rule = "Each partition is cut only up to its first record at or after this time.";
+  if (progress && progress.matched !== "0") {
+    return (
+      <Note level="warning">
+        {progress.complete ? "" : "At least "}
+        {plural(progress.matched, "older record")} will stay, because the timestamps are out of order. {rule}
+      </Note>
+    );
+  }
+  if (progress?.complete) return null;
+  return <p className="muted">{error || ended ? `Older records may stay. ${rule}` : "Checking whether older records will stay…"}</p>;
 }
 
 /** Returns the request, or undefined while the form is incomplete. An empty partition stands for all of them. */

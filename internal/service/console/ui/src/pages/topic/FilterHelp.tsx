@@ -7,7 +7,7 @@ const examples: [string, string][] = [
   ['value contains "error"', "substring match; use matches for a regular expression"],
   ['headers.trace-id == "x"', "a header, by name"],
   ["partition in [1,2] && offset >= 100", "partition and offset"],
-  ['timestamp > "2026-11-23T10:00:00Z"', "record timestamp; a field with a time is compared in the same way"],
+  ['timestamp > "2026-11-23T10:00:00Z"', "record timestamp, or a field with a time; UTC unless it has an offset"],
   ["has(value.error) || size(value) > 1000", "logical operators: and, or, not, or &&, ||, !"],
 ];
 

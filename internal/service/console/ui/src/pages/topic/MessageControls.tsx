@@ -21,12 +21,15 @@ interface Props {
   partitions: number;
   set: (patch: Record<string, string | null>, replace?: boolean) => void;
   onRefresh: () => void;
+  onUnapplied: (unapplied: boolean) => void;
+  /** Why no action may use the view, which differs from what the fields show. */
+  blocked?: string;
   /** The actions of the Export menu. */
   more: ReactNode;
 }
 
 /** The toolbar of the Records tab: start position, search, deserializers, columns and options. */
-export function MessageControls({ view, inputs, topic, partitions, set, onRefresh, more }: Props) {
+export function MessageControls({ view, inputs, topic, partitions, set, onRefresh, onUnapplied, blocked, more }: Props) {
   return (
     <div className={css.controls} role="search" aria-label={`Records in ${topic}`}>
       <select
@@ -55,16 +58,16 @@ export function MessageControls({ view, inputs, topic, partitions, set, onRefres
       {view.position === "time" && (
         <span className="row">
           <TimeInput label="Start time" input={inputs.start} />
-          to <TimeInput label="End time" input={inputs.end} />
+          until (exclusive) <TimeInput label="End time" input={inputs.end} />
         </span>
       )}
-      <SearchBox q={view.q} filter={view.filter} onSet={set} />
+      <SearchBox q={view.q} filter={view.filter} onSet={set} onUnapplied={onUnapplied} />
       {view.q && view.filter && (
         <button type="button" className="btn small" onClick={() => set({ q: null })}>
           Text: {view.q} <Icon name="close" size={12} />
         </button>
       )}
-      <Searches topic={topic} />
+      <Searches topic={topic} blocked={blocked} />
       <Fields
         key={JSON.stringify(view.deserializers)} // discards the suggestions, which depend on the deserializers
         topic={topic}
@@ -75,7 +78,7 @@ export function MessageControls({ view, inputs, topic, partitions, set, onRefres
       <Partitions selected={view.partitions} partitions={partitions} set={set} />
       <Options topic={topic} view={view} set={set} />
       <Popover label="Export" name="Export">
-        {inputs.error ?? more}
+        {blocked ?? more}
       </Popover>
       {view.position !== "live" && (
         <button type="button" className="btn quiet" aria-label="Refresh" title="Refresh" onClick={onRefresh}>

@@ -10,6 +10,7 @@ import { Note } from "../../parts/Status.tsx";
 import css from "./Messages.module.css";
 import { apiQuery } from "./messageQuery.ts";
 import { type ListProps, MessageTable } from "./MessageTable.tsx";
+import { StoppedEarly, stoppedEarly } from "./StoppedEarly.tsx";
 
 interface Props extends ListProps {
   /** The number of produce requests so far. The page is reloaded when it changes. */
@@ -60,6 +61,7 @@ export function MessagePages({ turn, onProduce, ...list }: Props) {
               </span>
             </div>
             {page.progress.warning && <Note level="warning">{page.progress.warning}</Note>}
+            <StoppedEarly progress={page.progress} />
             <MessageTable
               {...list}
               total={page.messages.length}
@@ -74,6 +76,7 @@ export function MessagePages({ turn, onProduce, ...list }: Props) {
 }
 
 function EmptyTopic({ page, onProduce }: { page: MessagePage; onProduce?: () => void }) {
+  if (stoppedEarly(page.progress)) return <>No records have been read yet.</>;
   if (page.progress.warning) return <>No records in the available partitions.</>;
   const total = page.ranges.reduce((sum, r) => sum + (BigInt(r.end) - BigInt(r.start)), 0n);
   if (total > 0n)

@@ -21,6 +21,7 @@ import { ProduceForm } from "./ProduceForm.tsx";
 import { RecordsCommand } from "./RecordsCommand.tsx";
 import { RedriveDialog } from "./RedriveDialog.tsx";
 import { ResendDialog } from "./ResendDialog.tsx";
+import { Download } from "../../parts/Download.tsx";
 
 /** The size limits for the initial request and for "Show more". */
 const initialBytes = 1 << 18;
@@ -131,12 +132,7 @@ function Headers({ headers, path }: { headers: Header[]; path: string }) {
               <tr key={i}>
                 <td className="muted">{header.name}&nbsp;</td>
                 <td>
-                  {oneLine(header.value)}{" "}
-                  {header.value.truncated && (
-                    <a href={address(`${path}/header-${i}`)} download>
-                      download
-                    </a>
-                  )}
+                  {oneLine(header.value)} {header.value.truncated && <Download href={address(`${path}/header-${i}`)}>download</Download>}
                 </td>
               </tr>
             ))}

@@ -5,6 +5,8 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { messageId } from "../../lib/message.ts";
 import { recall } from "../../lib/storage.ts";
 import { useQuery } from "../../lib/url.ts";
+import { Download } from "../../parts/Download.tsx";
+import { Check } from "../../parts/Field.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { CopyDialog } from "./CopyDialog.tsx";
 import { readDeserializers, storeDeserializers } from "./deserializers.ts";
@@ -14,7 +16,7 @@ import { MessagePages } from "./MessagePages.tsx";
 import { MessagePanel } from "./MessagePanel.tsx";
 import { splitFields } from "./fieldNames.ts";
 import css from "./Messages.module.css";
-import { apiQuery, readView } from "./messageQuery.ts";
+import { apiQuery, readView, type View } from "./messageQuery.ts";
 import { MessageScan } from "./MessageScan.tsx";
 import { ProducePanel } from "./ProducePanel.tsx";
 import { ProduceResult } from "./ProduceResult.tsx";
@@ -34,6 +36,12 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   });
 
   const inputs = useStartInputs(view, setQuery);
+  const [unapplied, setUnapplied] = useState(false);
+  const blocked = inputs.error ?? (unapplied ? "Complete or clear the search first." : undefined);
+
+  // Once they are loaded into a topic, aborted records are ordinary ones. So the list's setting does not apply.
+  const [uncommitted, setUncommitted] = useState(false);
+  const exported: View = { ...view, isolation: uncommitted ? "read_uncommitted" : "read_committed" };
 
   const selected = query.get("message") ?? "";
   // Opening a record pushes a history entry; moving between records replaces it.
@@ -53,7 +61,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   const listKey = JSON.stringify([id, topic, view, generation]);
 
   const exportUrl = (format: "ndjson" | "csv") =>
-    address(api(id, `/topics/${seg(topic)}/messages/export`), { ...apiQuery(view), limit: 0, format }); // a limit of 0 exports all
+    address(api(id, `/topics/${seg(topic)}/messages/export`), { ...apiQuery(exported), limit: 0, format }); // a limit of 0 exports all
   const narrow = selected !== "" || producing;
   const listProps = { topic, view, selected, narrow, onOpen: open, onClose: close, written: sent.result, onListed: setListed };
   const list = () => {
@@ -74,14 +82,17 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
         partitions={partitions}
         set={setQuery}
         onRefresh={() => setGeneration(generation + 1)}
+        onUnapplied={setUnapplied}
+        blocked={blocked}
         more={
           <div className="stack tight">
-            <a className="btn small" href={exportUrl("ndjson")} download title="With the original bytes, for brolga produce">
+            <Check label="Include aborted and open transactions" checked={uncommitted} onChange={setUncommitted} />
+            <Download className="btn small" href={exportUrl("ndjson")} title="With the original bytes, for brolga produce">
               Export NDJSON
-            </a>
-            <a className="btn small" href={exportUrl("csv")} download>
+            </Download>
+            <Download className="btn small" href={exportUrl("csv")}>
               Export CSV
-            </a>
+            </Download>
             <button type="button" className="btn small" onClick={() => setCopying(true)}>
               Copy to another topic…
             </button>
@@ -95,7 +106,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
           </div>
           <div className="stack">
             {list()}
-            {!inputs.error && <RecordsCommand topic={topic} query={{ ...apiQuery(view), follow: view.position === "live" }} />}
+            {!blocked && <RecordsCommand topic={topic} query={{ ...apiQuery(view), follow: view.position === "live" }} />}
           </div>
         </div>
         {producing && (
@@ -119,7 +130,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
           />
         )}
       </div>
-      {copying && <CopyDialog topic={topic} view={view} onClose={() => setCopying(false)} />}
+      {copying && <CopyDialog topic={topic} view={exported} onClose={() => setCopying(false)} />}
     </div>
   );
 }

@@ -12,6 +12,7 @@ import { Note } from "../../parts/Status.tsx";
 import { schemaName, typeLabels } from "../schemas/schemas.ts";
 import { deserializerLabels } from "./deserializers.ts";
 import css from "./Messages.module.css";
+import { Download } from "../../parts/Download.tsx";
 
 type Mode = "tree" | "pretty" | "raw" | "decoded" | "hex";
 
@@ -86,9 +87,9 @@ export function PayloadView({ name, payload, download, onMore }: Props) {
           ))}
         </span>
         <CopyButton text={showsBytes ? fullText : text} label={`Copy ${name.toLowerCase()}`} />
-        <a className="btn small quiet" href={download} download>
+        <Download className="btn small quiet" href={download}>
           Download
-        </a>
+        </Download>
       </div>
       {payload.schema && (decoded || payload.schema.subject) && <SchemaLine schema={payload.schema} />}
       {payload.error && <Note level="warning">{payload.error}</Note>}

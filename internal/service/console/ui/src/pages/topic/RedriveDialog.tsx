@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from "react";
+import { useEffect, useState } from "react";
 import { address, ApiError, seg } from "../../api/client.ts";
 import { readNdjson } from "../../api/sse.ts";
 import type { Redrive, RedriveEnd, RedriveEvent, RedriveProgress } from "../../api/types.ts";
@@ -9,6 +9,8 @@ import { Command } from "../../parts/Command.tsx";
 import { Dialog, DialogButtons } from "../../parts/Dialog.tsx";
 import { Check } from "../../parts/Field.tsx";
 import { Note } from "../../parts/Status.tsx";
+import { useLongWork } from "./longWork.ts";
+import { StopButton } from "./StopButton.tsx";
 
 interface Props {
   topic: string;
@@ -26,8 +28,9 @@ export function RedriveDialog({ topic, request, onClose, onDone }: Props) {
   const [dryRun, setDryRun] = useState<RedriveEnd>();
   const [alreadyRedriven, setAlreadyRedriven] = useState(0);
   const [progress, setProgress] = useState<RedriveProgress>();
-  const [error, setError] = useState<ApiError>();
-  const running = useRef<AbortController>(null);
+  const [dryRunError, setError] = useState<ApiError>();
+  const work = useLongWork<RedriveEvent>();
+  const error = work.error ?? dryRunError;
 
   const path = api(id, `/topics/${seg(topic)}/redrive`);
   const body: Redrive = { ...request, again, byKey };
@@ -50,36 +53,20 @@ export function RedriveDialog({ topic, request, onClose, onDone }: Props) {
   }, [path, request, again, byKey]);
 
   const send = async () => {
-    running.current = new AbortController();
-    setError(undefined);
     setProgress({ seen: "0", total: dryRun?.total ?? "0", sent: "0", before: "0", failed: "0", targets: [], reasons: [] });
-
-    try {
-      await readNdjson<RedriveEvent>(address(path), body, running.current.signal, (e) => {
-        if (e.progress) setProgress(e.progress);
-        if (e.error) setError(new ApiError(e.error.code, e.error.message, e.error.hint));
-        if (e.end) {
-          const reasons = e.end.reasons.map((r) => `${count(r.count)}: ${r.name}`);
-          announce(e.end, e.end.failed === "0" ? "" : reasons.join(" "));
-          onClose();
-        }
-      });
-    } catch (e) {
-      if (!running.current.signal.aborted) setError(ApiError.of(e));
-    }
-
-    running.current = null;
-    setProgress(undefined);
-    onDone?.(); // also after a failure or a stop, because some records may have been written
-  };
-
-  const close = () => {
-    running.current?.abort(); // in-flight records are still written and tracked
-    onClose();
+    await work.run(path, body, (e) => {
+      if (e.progress) setProgress(e.progress);
+      if (e.end) {
+        const reasons = e.end.reasons.map((r) => `${count(r.count)}: ${r.name}`);
+        announce(e.end, e.end.failed === "0" ? "" : reasons.join(" "));
+        onClose();
+      }
+    });
+    onDone?.(); // also after a failure, because some records may have been written
   };
 
   return (
-    <Dialog title="Redrive dead letters" onClose={close}>
+    <Dialog title="Redrive dead letters" onClose={onClose} locked={work.running}>
       {!dryRun && !error && !progress && (
         <p role="status">Scanning{dryRunProgress ? `: ${count(dryRunProgress.seen)} of ${count(dryRunProgress.total)}` : "…"}</p>
       )}
@@ -123,14 +110,12 @@ export function RedriveDialog({ topic, request, onClose, onDone }: Props) {
       )}
       {dryRun?.command && <Command text={dryRun.command} />}
       <DialogButtons>
-        <button type="button" className="btn" onClick={close}>
-          {progress ? "Stop" : "Cancel"}
-        </button>
+        <StopButton work={work} onClose={onClose} />
         <button
           type="button"
           className="btn primary"
           data-first
-          disabled={!dryRun || dryRun.sent === "0" || progress !== undefined}
+          disabled={!dryRun || dryRun.sent === "0" || work.running}
           onClick={() => void send()}
         >
           Redrive

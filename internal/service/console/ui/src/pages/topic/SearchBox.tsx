@@ -1,10 +1,12 @@
-import { useEffect, useEffectEvent, useId, useState } from "react";
+import { type ChangeEvent, useEffect, useEffectEvent, useId, useState } from "react";
 import { post } from "../../api/client.ts";
 import type { FilterVerdict } from "../../api/types.ts";
 import { useDebounced } from "../../lib/debounce.ts";
 import { useLoad } from "../../lib/load.ts";
+import { useSettings } from "../../lib/settings.ts";
 import { Note } from "../../parts/Status.tsx";
 import { FilterHelp } from "./FilterHelp.tsx";
+import { addOffsets, hasTimeWithoutOffset } from "./filterTimes.ts";
 import css from "./Messages.module.css";
 import { suggestFilter } from "./suggestFilter.ts";
 
@@ -12,19 +14,24 @@ interface Props {
   q: string;
   filter: string;
   onSet: (search: { q: string | null; filter: string | null }) => void;
+  /** Receives whether the text differs from the search that is in effect, because it is invalid or still being typed. */
+  onUnapplied: (unapplied: boolean) => void;
 }
 
 /** The delay between the server's verdict and the automatic start of a search. */
 const debounceMs = 350;
 
 /** A search box that accepts text or a filter expression, and shows how the input was interpreted. */
-export function SearchBox({ q, filter, onSet }: Props) {
+export function SearchBox({ q, filter, onSet, onUnapplied }: Props) {
   const value = filter || q;
   const [text, setText] = useState(value);
   const [entered, setEntered] = useState<string>(); // the text for which Enter was pressed
   const id = useId();
+  const { zone } = useSettings();
 
   useEffect(() => setText(value), [value]); // the URL can also change by other means, such as a saved search
+
+  useEffect(() => onUnapplied(text !== value), [text, value, onUnapplied]);
 
   // The server decides whether the input is text or a filter, so no search starts without its verdict.
   const typed = useDebounced(text, 150);
@@ -49,6 +56,14 @@ export function SearchBox({ q, filter, onSet }: Props) {
     return () => clearTimeout(timer);
   }, [ready, text, entered]);
 
+  // A filter that is pasted keeps the meaning that it had elsewhere.
+  const edit = (e: ChangeEvent<HTMLInputElement>) => {
+    const { inputType, data } = e.nativeEvent as InputEvent;
+    const caret = e.target.selectionStart ?? 0;
+    const typedLength = inputType === "insertText" ? (data?.length ?? 0) : 0;
+    setText(addOffsets(e.target.value, caret - typedLength, caret, zone));
+  };
+
   const enter = () => {
     setEntered(text);
     if (check.error) check.reload();
@@ -65,7 +80,7 @@ export function SearchBox({ q, filter, onSet }: Props) {
         autoComplete="off"
         placeholder="Text, or value.amount > 100"
         value={text}
-        onChange={(e) => setText(e.target.value)}
+        onChange={edit}
         onKeyDown={(e) => e.key === "Enter" && enter()}
       />
       <div id={id} className={text ? css.taken : "sr"}>
@@ -81,6 +96,7 @@ export function SearchBox({ q, filter, onSet }: Props) {
             Expression: <code>{verdict.meaning}</code>
           </span>
         )}
+        {isExpression && hasTimeWithoutOffset(text) && <Note level="info">A time without an offset is in UTC.</Note>}
         {isExpression && verdict && !verdict.ok && (
           <Note level="bad">
             {verdict.problem}{" "}

@@ -30,7 +30,7 @@ const savedPartOf = (query: URLSearchParams) =>
   new URLSearchParams(savedParams.flatMap((name) => (query.get(name) ? [[name, query.get(name)!]] : []))).toString();
 
 /** Lists, applies and saves the searches of a topic, which are shared by all users. */
-export function Searches({ topic }: { topic: string }) {
+export function Searches({ topic, blocked }: { topic: string; blocked?: string }) {
   const { id, readOnly } = useCluster();
   const [query, setQuery] = useQuery();
   const [saved, setSaved] = useState<SavedSearch[]>();
@@ -98,11 +98,11 @@ export function Searches({ topic }: { topic: string }) {
           disabled={readOnly}
           onChange={(e) => setName(e.target.value)}
         />
-        <button type="submit" className="btn small" disabled={!name.trim() || currentSearch === "" || readOnly}>
+        <button type="submit" className="btn small" disabled={!name.trim() || currentSearch === "" || readOnly || Boolean(blocked)}>
           Save
         </button>
       </form>
-      {currentSearch === "" && <p className="muted">Enter a search to save it.</p>}
+      {(blocked || currentSearch === "") && <p className="muted">{blocked ?? "Enter a search to save it."}</p>}
       {error && (
         <Note level="bad">
           {error.message} {error.hint}

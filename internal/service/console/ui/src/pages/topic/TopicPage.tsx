@@ -41,10 +41,17 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
   const [query, setQuery] = useQuery();
   const [open, setOpen] = useState<Open>();
   const [deletions, setDeletions] = useState(0); // the key of the tabs that list records, so that they reload
+  const [topicId, setTopicId] = useState<string>();
   const [hasDeadLetters, setHasDeadLetters] = useState(false);
 
   const live = useLive<Topic>({ kind: "topic", cluster: id, topic });
   const details = live.data;
+  // A topic that has been created again has none of the records that are listed.
+  if (details && details.id !== topicId) {
+    setTopicId(details.id);
+    if (topicId) setDeletions(deletions + 1);
+  }
+
   const tabUrl = (name: string) => to.topic(id, topic, name);
   const [, navigate] = useLocation();
 

@@ -186,6 +186,7 @@ interface LineProps {
 /** Edits one topic config, with a suitable input and its documentation. */
 export function ConfigLine({ docs, name, value, error, onChange, onRemove }: LineProps) {
   const doc = docs.find((d) => d.name === name);
+  const { meaning } = readConfig(docs, name, value);
   return (
     <div className="stack tight">
       <div className="row">
@@ -216,6 +217,7 @@ export function ConfigLine({ docs, name, value, error, onChange, onRemove }: Lin
           <Icon name="close" />
         </button>
       </div>
+      {meaning && <p role="status">The value is {meaning}.</p>}
       {error && <Note level="bad">{error}</Note>}
       {doc?.doc && (
         <p className="muted">

@@ -20,6 +20,7 @@ import { HiddenSizes } from "../../shell/Health.tsx";
 import { BulkDialog } from "./BulkDialog.tsx";
 import { CreateTopic } from "./CreateTopic.tsx";
 import { Name } from "../../parts/Name.tsx";
+import { Download } from "../../parts/Download.tsx";
 
 type Bulk = "delete" | "purge" | "config";
 
@@ -76,9 +77,9 @@ export function TopicsPage() {
       }
       actions={
         <>
-          <a className="btn" href={address(api(cluster.id, "/topics.csv"), filter)} download>
+          <Download className="btn" href={address(api(cluster.id, "/topics.csv"), filter)}>
             CSV
-          </a>
+          </Download>
           <button type="button" className="btn primary" disabled={cluster.readOnly} onClick={() => setQuery({ create: "1" })}>
             Create topic
           </button>

@@ -67,7 +67,7 @@ export default function TransactionPage({ producer }: { producer: string }) {
               {current.partitions > 0 && (
                 <DataTable
                   label="Partitions of the transaction"
-                  columns={columns(id)}
+                  columns={columns(id, current.checked || !isOpen(current) ? "none" : "not known yet")}
                   total={current.partitionList.length}
                   partial={current.partitions > current.partitionList.length}
                   row={(i) => current.partitionList[i]}
@@ -105,14 +105,15 @@ function Summary({ transaction }: { transaction: Transaction }) {
   );
 }
 
-function BlockedRecords({ partition }: { partition: TransactionPartition }) {
+function BlockedRecords({ partition, none }: { partition: TransactionPartition; none: string }) {
   const { hanging, holdsUp, waiting, groups } = partition;
   if (hanging) return <Status level="bad">hanging{holdsUp && `, ${plural(waiting, "record")}`}</Status>;
-  if (!holdsUp) return <span className="muted">none</span>;
+  if (!holdsUp) return <span className="muted">{none}</span>;
   return <Status level={groups.length > 0 ? "warning" : "info"}>{plural(waiting, "record")}</Status>;
 }
 
-function columns(cluster: string): Column<TransactionPartition>[] {
+/** none is the text for a partition in which the transaction is not known to block anything. */
+function columns(cluster: string, none: string): Column<TransactionPartition>[] {
   return [
     {
       id: "topic",
@@ -149,7 +150,7 @@ function columns(cluster: string): Column<TransactionPartition>[] {
       title: "",
       head: <Term name="readCommitted">Blocked records</Term>,
       width: "minmax(176px, 1fr)",
-      cell: (p) => <BlockedRecords partition={p} />,
+      cell: (p) => <BlockedRecords partition={p} none={none} />,
     },
     {
       id: "groups",
@@ -158,7 +159,7 @@ function columns(cluster: string): Column<TransactionPartition>[] {
       value: (p) => p.groups.join(", "),
       cell: (partition) =>
         partition.groups.length === 0 ? (
-          <span className="muted">none</span>
+          <span className="muted">{none}</span>
         ) : (
           partition.groups.map((group, i) => (
             <span key={group}>

@@ -177,7 +177,8 @@ function PartitionList({ transaction }: { transaction: Transaction }) {
 }
 
 function BlockedGroups({ cluster, transaction }: { cluster: string; transaction: Transaction }) {
-  if (transaction.groups.length === 0) return <span className="muted">{isOpen(transaction) ? "none" : "–"}</span>;
+  if (!isOpen(transaction) && transaction.groups.length === 0) return <span className="muted">–</span>;
+  if (transaction.groups.length === 0) return <span className="muted">{transaction.checked ? "none" : "not known yet"}</span>;
   return (
     <span title={transaction.groups.join(", ")}>
       {transaction.groups.map((group, i) => (

@@ -1,0 +1,1 @@
+import{A as e,N as t}from"./Plain-CdUE-E8a.js";var n=t(e(),1);function r(e,t=250){let[r,i]=(0,n.useState)(e);return(0,n.useEffect)(()=>{let n=setTimeout(()=>i(e),t);return()=>clearTimeout(n)},[e,t]),r}export{r as t};
