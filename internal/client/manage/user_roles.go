@@ -6,7 +6,9 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
@@ -26,13 +28,8 @@ func (op *Operation) DeleteUser(name string, removeRoles bool) (result DeletedUs
 		return result, RoleProblem(err)
 	}
 
-	// The credentials go last, so that the request can be repeated if a role cannot be changed. A dry run checks them first.
-	if removeRoles && !op.DryRun {
-		trial := *op
-		trial.DryRun = true
-		if _, err := trial.deleteCredentials(name, true); err != nil {
-			return result, err
-		}
+	// The credentials go last, so that the request can be repeated if a role cannot be changed.
+	if removeRoles {
 		if err := op.leaveRoles(name, removable); err != nil {
 			return result, err
 		}
@@ -70,7 +67,18 @@ func (op *Operation) rolesOf(user string) (allowing, denying []string, _ error) 
 	return allowing, denying, nil
 }
 
+// leaveRoles removes a user from roles, unless the deletion that follows would fail.
 func (op *Operation) leaveRoles(user string, roles []string) error {
+	trial := *op
+	trial.DryRun = true
+	deletion, err := trial.deleteCredentials(user, true)
+	if slices.Contains(deletion.Risks, RiskSentences(resources.RiskOwnUser)[0]) {
+		return failure.Invalid("", "You cannot delete your own user together with its roles, because that may need one of them.")
+	}
+	if err != nil || op.DryRun {
+		return err
+	}
+
 	for _, role := range roles {
 		change := adminapi.RoleChange{Role: role, Remove: []string{auth.User(user).String()}}
 		if _, err := adminapi.Call[adminapi.RoleChanged](op, op.Manager.Client, adminapi.RoleChangeOperation, change); err != nil {

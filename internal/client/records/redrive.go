@@ -31,8 +31,7 @@ type RedriveOptions struct {
 	DryRun bool
 	// Subjects, unless it is nil, describes the schemas of a destination, so that no clear text is sent where a rule encrypts.
 	Subjects func(topic string) (adminapi.TopicSubjects, error)
-	// Registry, unless it is nil, verifies that records for such a destination have a schema with a rule. It is needed only with To,
-	// because a record may return to its own topic with the schema that it had there.
+	// Registry, unless it is nil, verifies that records for such a destination have a schema with a rule.
 	Registry *codec.Registry
 	// MaxSorted limits the memory of a job, unless it is 0. If more letters are selected, they are sorted and sent this many at a time.
 	MaxSorted int

@@ -6,12 +6,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
@@ -29,6 +32,11 @@ func (k *cluster) balancer() adminapi.Balancer { return adminapi.Balancer{Kafka:
 
 func (c *call) balancing() (view.Balancing, error) {
 	cluster := c.cluster
+	// Every list of brokers asks for their modes, so spare the broker from logging a denial.
+	if cluster.AuthorizedOperations(c, auth.Cluster, "").Denies(auth.Describe) {
+		return view.Balancing{}, kerr.ClusterAuthorizationFailed
+	}
+
 	status, err := cluster.balancer().Status(c)
 	if errors.Is(err, wire.UnsupportedVersion) {
 		return view.Balancing{Unsupported: err.Error()}, nil

@@ -103,7 +103,7 @@ func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) 
 
 	report := func(now records.RedriveProgress) error { return write(view.RedriveEvent{Progress: &now}) }
 	job := plan.NewRedrive(ctx, records.RedriveOptions{
-		Redrive: in, DryRun: c.DryRun, MaxSorted: maxSorted, Subjects: c.findSubjects, Progress: report,
+		Redrive: in, DryRun: c.DryRun, MaxSorted: maxSorted, Subjects: c.findSubjects, Registry: c.cluster.Records.Registry, Progress: report,
 	})
 	err = job.Run()
 	end := job.Result()

@@ -64,12 +64,12 @@ func (p *producer) findSchemas(topic string) (err error) {
 	}
 
 	var stored adminapi.TopicSubjects
-	if !selected && !p.HasRegistry() {
+	if selected || !p.HasRegistry() {
 		if stored, err = new(subjectcheck.Finder).Find(p.Context(), p.Cluster.Kafka(), topic, p.Timeout); err != nil {
 			return withoutCode(err)
 		}
 	}
-	if stored.Subjects == adminapi.NoSubjects {
+	if stored.Subjects == adminapi.NoSubjects && !selected {
 		return nil
 	}
 
@@ -103,16 +103,14 @@ func (p *producer) findSchemas(topic string) (err error) {
 			if s.encoder, err = registry.Encoder(ctx, *s.selected, s.subject); err != nil {
 				return withoutCode(err)
 			}
-			if !p.raw {
-				s.ruleErr = registry.RuleErr(ctx, s.subject)
-			}
+			s.ruleErr = cmp.Or(stored.Part(s.isKey()).RuleErr(), registry.RuleErr(ctx, s.subject))
 		} else if !p.raw {
 			s.lookupErr = p.useTopicSchema(ctx, s, registry)
 			s.mayEncrypt = s.lookupErr != nil
 		}
 		if s.encoder != nil {
 			s.ruleErr = cmp.Or(s.encoder.WriteErr(), s.ruleErr)
-		} else if subject := stored.Part(s.isKey()); subject.Refusal != "" {
+		} else if subject := stored.Part(s.isKey()); subject.Refusal != "" && !p.raw {
 			s.refuse(subject, errors.New("the registry does not show it"))
 		}
 	}

@@ -87,6 +87,7 @@ func TestAnotherSchemaDoesNotReplaceOneThatEncrypts(t *testing.T) {
 	c.register("other", `"int"`)
 	c.refusesWithoutBypass("produce pay --value-schema pay-value:1", `"secret"`, "ENCRYPT")
 	c.refusesWithoutBypass("produce pay --value-schema other:1", "1", "ENCRYPT")
+	c.run("produce pay --raw --value-schema other:1", "1", 1, "ENCRYPT")
 	c.prints("consume pay", "")
 	c.run("produce pay --value-schema other:1 --tombstone --key k", "", 0, "")
 }
@@ -101,12 +102,10 @@ func TestRedriveSendsNoClearTextToATopicThatEncrypts(t *testing.T) {
 	for _, value := range []string{"decrypted", withoutRule, withRule} {
 		c.run("produce failed"+fromPay, value, 0, "")
 	}
-	c.run("redrive failed -y --to pay", "", 1, "ENCRYPT")
-	c.prints("consume --raw pay", withRule+"\n")
-
-	// A record returns to its own topic with the schema that it had there.
-	c.run("redrive failed -y", "", 1, "ENCRYPT")
-	c.prints("consume --raw pay", withRule+"\n"+withoutRule+"\n")
+	for _, line := range []string{"redrive failed -y --to pay", "redrive failed -y"} {
+		c.run(line, "", 1, "ENCRYPT")
+		c.prints("consume --raw pay", withRule+"\n")
+	}
 }
 
 func TestEncryptedRecordsCanBeCopiedButNotEdited(t *testing.T) {

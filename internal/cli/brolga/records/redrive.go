@@ -14,7 +14,6 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/service/registry/subjectcheck"
@@ -53,13 +52,11 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 			}
 
 			var warnings []string
-			var registry *codec.Registry
 			if to != "" {
 				if _, err := c.Cluster.Topic(to); err != nil {
 					return err
 				}
 				warnings = destinationSchemaWarnings(c, to)
-				registry, _ = c.Cluster.Registry() // without one, any schema ID passes
 			}
 
 			letters, err := newReader(c, args[0], selection)
@@ -67,6 +64,7 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 				return err
 			}
 
+			registry, _ := c.Cluster.Registry() // without one, any schema ID passes
 			subjects := func(topic string) (adminapi.TopicSubjects, error) {
 				return new(subjectcheck.Finder).Find(c.Context(), c.Cluster.Kafka(), topic, c.Timeout)
 			}

@@ -181,7 +181,7 @@ func deleteUsers(c action.Call, names []string, ifExists, removeRoles bool) (res
 		result.Warnings = append(result.Warnings, done.Risks...) // a lockout can be repaired, so it is reported even with --yes
 		result.Warnings = append(result.Warnings, done.Warnings...)
 		if roles := strings.Join(done.Removable, ", "); roles != "" && !removeRoles {
-			result.Warnings = append(result.Warnings, fmt.Sprintf("With --remove-roles, %s is removed from %s.", name, roles))
+			result.Warnings = append(result.Warnings, "To remove it from "+roles+", add --remove-roles, or use brolga role remove afterwards.")
 		} else if roles != "" {
 			result.Warnings = append(result.Warnings, fmt.Sprintf("User %s also loses these roles: %s.", name, roles))
 		}

@@ -97,8 +97,10 @@ test("times mean one thing on a page", long, (t) =>
     await page.getByText("A time without an offset is in UTC.").waitFor();
     await page.getByText("until (exclusive)").waitFor();
     await search(page).fill("");
-    await search(page).pressSequentially('timestamp > "2020-01-09 16:32:53"');
-    assert.equal(await search(page).inputValue(), 'timestamp > "2020-01-09 16:32:53+05:30"');
+    await search(page).pressSequentially(" || offset > 9");
+    await page.keyboard.press("Home");
+    await page.keyboard.type('timestamp > "2020-01-09 16:32:53" && offset < 9');
+    assert.equal(await search(page).inputValue(), 'timestamp > "2020-01-09 16:32:53+05:30" && offset < 9 || offset > 9');
     await page.getByText("4 found").waitFor();
     await page.getByLabel("Start time", { exact: true }).fill("2020-01-09");
     await page.waitForURL(new RegExp(`time=${Date.parse("2020-01-09T00:00+05:30")}`));
@@ -170,5 +172,26 @@ test("a redrive ends only on Stop, and says how far it got", long, (t) =>
     assert.ok(written < 60_000);
     assert.equal(/([\d,]+) records from jobs-dlq redriven/.exec(result)[1].replaceAll(",", ""), String(written));
     await page.getByText(`60,000 records, ${written.toLocaleString("en-US")} redriven`).waitFor();
+  }),
+);
+
+test("a copy can be stopped from another page", long, (t) =>
+  withPage(t, {}, async (page) => {
+    brolga("configs --alter --entity-type clients --entity-default --add-config producer_byte_rate=20000");
+    brolga("topic create jobs-copy");
+    await visit(page, "topics", "Topics");
+    await page.getByRole("link", { name: "jobs-dlq", exact: true }).click();
+    await button(page, "Export").click();
+    await button(page, "Copy to another topic…").click();
+    await page.getByLabel("Destination topic").fill("jobs-copy");
+    await button(page, "Copy").click();
+    await page.getByText(/^[\d,]+ written/).waitFor();
+    await page.goBack();
+    await page.getByText("The copy from jobs-dlq is still running.").waitFor();
+    await button(page, "Stop").click();
+
+    const result = await page.getByText("The copy was stopped.").textContent();
+    assert.equal(/(\d+) records copied/.exec(result)[1], String(brolga("consume jobs-copy --format %p").length));
+    await page.getByText("is still running").waitFor({ state: "detached" });
   }),
 );

@@ -66,6 +66,8 @@ test("deleting a user offers to remove the roles without a DENY", { timeout: 240
     await dialog.getByText("would apply to a new user: barred.").waitFor();
     await button(dialog, "Delete").click();
     await dialog.waitFor({ state: "detached" });
+    const ownRoles = await page.request.delete(`${base}/api/v1/clusters/brolga/users/root?removeRoles=true`, { data: {} });
+    assert.match(await ownRoles.text(), /cannot delete your own user/);
     const roles = brolga("role list");
     assert.match(roles, /barred.*User:bob.*User:eve/);
     assert.doesNotMatch(roles, /readers.*User:/);

@@ -8,6 +8,8 @@ export interface Toast {
   level: Level;
   text: string;
   command?: string;
+  /** Ends the work that the notification is about. Such a notification stays until the work has ended. */
+  onStop?: () => void;
 }
 
 let toasts: Toast[] = [];
@@ -19,10 +21,16 @@ function set(next: Toast[]): void {
   for (const listener of listeners) listener();
 }
 
+/** Shows a notification until it is dismissed, and returns its ID. At most four are shown, apart from those about running work. */
+export function pin(content: Omit<Toast, "id">): number {
+  const id = ++lastId;
+  set([...toasts.filter((t, i) => t.onStop || i >= toasts.length - 3), { id, ...content }]);
+  return id;
+}
+
 /** Shows a notification. Errors stay until dismissed; others disappear after 10 seconds. */
 export function toast(level: Level, text: string, command?: string): void {
-  const id = ++lastId;
-  set([...toasts.slice(-3), { id, level, text, command }]); // at most four are shown
+  const id = pin({ level, text, command });
   if (level !== "bad") setTimeout(() => dismiss(id), 10_000);
 }
 

@@ -16,7 +16,10 @@ export function Download({ href, ...rest }: ComponentProps<"a"> & { href: string
     const slow = setTimeout(() => toast("info", "The file is being prepared. Keep this page open until it is saved."), 1000);
     keepPageOpen(save(href))
       .catch((problem: unknown) => {
-        const cause = problem instanceof ApiError ? `${problem.message} ${problem.hint}` : "The transfer ended early.";
+        const cause =
+          problem instanceof ApiError
+            ? `${problem.message} ${problem.hint}`
+            : "The transfer ended early, for example because a partition became unavailable. The console's log has the cause.";
         toast("bad", `No file was saved. ${cause}`);
       })
       .finally(() => {

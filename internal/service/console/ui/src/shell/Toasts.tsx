@@ -17,9 +17,15 @@ export function Toasts() {
             <div className={css.text}>
               <Status level={t.level}>{levelLabels[t.level]}</Status> {t.text}
             </div>
-            <button type="button" className="btn quiet small" aria-label="Dismiss" onClick={() => dismiss(t.id)}>
-              <Icon name="close" size={14} />
-            </button>
+            {t.onStop ? (
+              <button type="button" className="btn small" onClick={t.onStop}>
+                Stop
+              </button>
+            ) : (
+              <button type="button" className="btn quiet small" aria-label="Dismiss" onClick={() => dismiss(t.id)}>
+                <Icon name="close" size={14} />
+              </button>
+            )}
           </div>
           {t.command && <Command text={t.command} />}
         </div>

@@ -11,6 +11,7 @@ import { useQuery } from "../../lib/url.ts";
 import { Findings } from "../../parts/Findings.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
 import { Facts, PlainTable } from "../../parts/Plain.tsx";
+import { useBrokerModes } from "../brokers/brokerModes.ts";
 import { brokerStateLabel, BrokerStatus, Sampled } from "../../parts/Sampled.tsx";
 import { Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
@@ -199,13 +200,14 @@ function Counts({ overview }: { overview: Overview }) {
 
 function Brokers({ brokers }: { brokers: BrokerTile[] }) {
   const { id } = useCluster();
+  const modeOf = useBrokerModes(brokers.length > 1);
   return (
     <PlainTable
       label="Brokers"
       rows={brokers}
       columns={[
         { title: "Broker", value: (b) => b.id },
-        { title: "State", value: (b) => brokerStateLabel(b.state) },
+        { title: "State", value: (b) => (b.state === "online" && modeOf(b.id)) || brokerStateLabel(b.state) },
         { title: "Address", value: firstAddress },
         { title: "Leaders", num: true, value: (b) => b.leaders },
         { title: "Replicas", num: true, value: (b) => b.replicas },
@@ -220,7 +222,7 @@ function Brokers({ brokers }: { brokers: BrokerTile[] }) {
             {broker.controller && <span className="muted"> controller</span>}
           </td>
           <td>
-            <BrokerStatus state={broker.state} />
+            <BrokerStatus state={broker.state} mode={modeOf(broker.id)} />
           </td>
           <td className="mono">
             <Address of={broker} />

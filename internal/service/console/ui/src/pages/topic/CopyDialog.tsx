@@ -22,24 +22,25 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
   const [allowExpired, setAllowExpired] = useState(false);
   const [addOriginHeaders, setAddOriginHeaders] = useState(true);
   const [progress, setProgress] = useState<CopyProgress>();
-  const work = useLongWork<CopyEvent>();
+  const work = useLongWork<CopyEvent>(`The copy from ${topic}`, onClose);
 
   const position = view.position === "newest" || view.position === "live" ? "oldest" : view.position;
-  const query = { ...apiQuery({ ...view, position }), limit: 0 }; // a limit of 0 copies all matches
+  const query = apiQuery({ ...view, position });
   const counted = useRecordCount(topic, query);
+  // The limit leaves out the records that arrive after the count. Without a complete count, 0 stands for no limit.
+  const limit = counted.progress?.complete ? Number(counted.progress.matched) : 0;
+  const mayHaveRecords = counted.ended && (limit > 0 || !counted.progress?.complete);
   const error = work.error ?? counted.error;
 
   const run = (e: FormEvent) => {
     e.preventDefault();
     setProgress(undefined);
 
-    const body: CopyRange = { ...query, to, keepPartition, keepTimestamp, allowExpired, addOriginHeaders };
-    void work.run(api(id, `/topics/${seg(topic)}/messages/copy`), body, (event) => {
+    const body: CopyRange = { ...query, limit, to, keepPartition, keepTimestamp, allowExpired, addOriginHeaders };
+    void work.start(api(id, `/topics/${seg(topic)}/messages/copy`), body, (event) => {
       if (event.progress) setProgress(event.progress);
-      if (event.end) {
-        announce({ ...event.end, warnings: [] }, event.end.warnings.join(" ")); // they are about records that were not copied
-        onClose();
-      }
+      // The warnings are about records that were not copied.
+      if (event.end) announce({ ...event.end, warnings: [] }, event.end.warnings.join(" "));
     });
   };
 
@@ -69,7 +70,7 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
         )}
         <DialogButtons>
           <StopButton work={work} onClose={onClose} />
-          <button type="submit" className="btn primary" disabled={!to || !counted.ended || work.running}>
+          <button type="submit" className="btn primary" disabled={!to || !mayHaveRecords || work.running}>
             Copy
           </button>
         </DialogButtons>

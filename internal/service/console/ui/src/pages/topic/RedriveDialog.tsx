@@ -29,7 +29,7 @@ export function RedriveDialog({ topic, request, onClose, onDone }: Props) {
   const [alreadyRedriven, setAlreadyRedriven] = useState(0);
   const [progress, setProgress] = useState<RedriveProgress>();
   const [dryRunError, setError] = useState<ApiError>();
-  const work = useLongWork<RedriveEvent>();
+  const work = useLongWork<RedriveEvent>(`The redrive from ${topic}`, onClose);
   const error = work.error ?? dryRunError;
 
   const path = api(id, `/topics/${seg(topic)}/redrive`);
@@ -54,12 +54,11 @@ export function RedriveDialog({ topic, request, onClose, onDone }: Props) {
 
   const send = async () => {
     setProgress({ seen: "0", total: dryRun?.total ?? "0", sent: "0", before: "0", failed: "0", targets: [], reasons: [] });
-    await work.run(path, body, (e) => {
+    await work.start(path, body, (e) => {
       if (e.progress) setProgress(e.progress);
       if (e.end) {
         const reasons = e.end.reasons.map((r) => `${count(r.count)}: ${r.name}`);
         announce(e.end, e.end.failed === "0" ? "" : reasons.join(" "));
-        onClose();
       }
     });
     onDone?.(); // also after a failure, because some records may have been written
@@ -105,6 +104,7 @@ export function RedriveDialog({ topic, request, onClose, onDone }: Props) {
       )}
       {error && (
         <Note level="bad">
+          {work.error && !work.running && "The redrive has stopped, and a new one continues it. "}
           {error.message} {error.hint}
         </Note>
       )}

@@ -59,9 +59,18 @@ export function SearchBox({ q, filter, onSet, onUnapplied }: Props) {
   // A filter that is pasted keeps the meaning that it had elsewhere.
   const edit = (e: ChangeEvent<HTMLInputElement>) => {
     const { inputType, data } = e.nativeEvent as InputEvent;
-    const caret = e.target.selectionStart ?? 0;
+    const field = e.target;
+    const caret = field.selectionStart ?? 0;
     const typedLength = inputType === "insertText" ? (data?.length ?? 0) : 0;
-    setText(addOffsets(e.target.value, caret - typedLength, caret, zone));
+    const completed = addOffsets(field.value, caret - typedLength, caret, zone);
+
+    // Setting the value moves the caret to the end.
+    const added = completed.length - field.value.length;
+    if (added > 0) {
+      field.value = completed;
+      field.setSelectionRange(caret + added, caret + added);
+    }
+    setText(completed);
   };
 
   const enter = () => {

@@ -1,1 +1,0 @@
-import{i as e}from"./client-CXeeVZ8U.js";import{_ as t,y as n}from"./Plain-CdUE-E8a.js";import{yt as r}from"./index-DT0ab8_G.js";function i(){let{id:i}=n(),{data:a}=r(`modes/${i}`,n=>e(t(i,`/balancing`),{},n),5e3);return e=>a?.brokers.find(t=>t.id===e)?.mode??``}export{i as t};
