@@ -45,7 +45,8 @@ ci_integration() {
     TestOneFileWorksForEveryProgram TestQueueGuideRunsEachJobOnce TestStandaloneRegistriesOnApacheKafka TestStaticMembers
     TestStreamsWordCount)
   step external "${clients[@]}" ./test/e2e/{cluster,commands,runbook,tiering,backup,takeover,upgrade} ./test/framework/harness \
-    ./test/fault/torture/{cluster,disk} ./test/repo/scripts -skip "^($(IFS='|' && echo "${slow[*]}"))\$" -parallel 4 -timeout 30m
+    ./test/fault/torture/cluster ./test/fault/torture/disk ./test/repo/scripts \
+    -skip "^($(IFS='|' && echo "${slow[*]}"))\$" -parallel 4 -timeout 30m
   step unit ./internal/launch/daemon -tags faults -run '^(TestFaultyClock|TestFaultyDisk)'
   step browser -timeout 20m -run "$browser_flows"
 }
