@@ -73,7 +73,8 @@ func (op *Operation) leaveRoles(user string, roles []string) error {
 	trial.DryRun = true
 	deletion, err := trial.deleteCredentials(user, true)
 	if slices.Contains(deletion.Risks, RiskSentences(resources.RiskOwnUser)[0]) {
-		return failure.Invalid("", "You cannot delete your own user together with its roles, because that may need one of them.")
+		return failure.Invalid("", "You cannot delete your own user together with its roles, because that may need one of them. "+
+			"Ask another administrator.")
 	}
 	if err != nil || op.DryRun {
 		return err

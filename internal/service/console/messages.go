@@ -110,7 +110,7 @@ func (c *call) countMatches(query records.MessageQuery, write func(view.ScanEven
 	if err := scan.Run(c, func(*kgo.Record) error { return nil }); err != nil {
 		return err
 	}
-	return write(view.ScanEvent{End: &view.ScanEnd{Progress: scan.Progress}})
+	return write(view.ScanEvent{End: &view.ScanEnd{Progress: scan.Progress, Range: plan.Cursor.Encode()}})
 }
 
 // findMessage fetches the record identified by the request path.

@@ -34,6 +34,7 @@ type ScanEvent struct {
 type ScanEnd struct {
 	Progress records.Progress `json:"progress"`
 	Next     string           `json:"next,omitempty" doc:"Cursor for continuing the scan."`
+	Range    string           `json:"range,omitempty" doc:"After a count, a cursor that selects the same offsets again, without later records."`
 }
 
 // ExportQuery selects the records to export.

@@ -55,6 +55,23 @@ test("export and copy refuse an invalid filter, and take only committed records"
   }),
 );
 
+test("a copy takes the records that it has counted, and no later ones", long, (t) =>
+  withPage(t, {}, async (page) => {
+    brolga("topic create growing growing-copy --partitions 2");
+    brolga("produce growing --partition 1", "counted");
+    await visit(page, "topics/growing/messages", "growing");
+    await button(page, "Export").click();
+    await button(page, "Copy to another topic…").click();
+    await page.getByText("1 record will be copied.").waitFor();
+
+    brolga("produce growing --input json", JSON.stringify({ partition: 0, timestamp: Date.now() - 600_000, value: "older, but later" }));
+    await page.getByLabel("Destination topic").fill("growing-copy");
+    await button(page, "Copy").click();
+    await page.getByText("1 record copied").waitFor();
+    assert.equal(brolga("consume growing-copy").trim(), "counted");
+  }),
+);
+
 test("a failed export saves no file", long, (t) =>
   withPage(t, {}, async (page) => {
     page.on("download", () => assert.fail("a file was saved"));

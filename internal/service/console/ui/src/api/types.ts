@@ -1086,6 +1086,8 @@ export interface ScanEnd {
   progress: Progress;
   /** Cursor for continuing the scan. */
   next?: string;
+  /** After a count, a cursor that selects the same offsets again, without later records. */
+  range?: string;
 }
 
 export interface ExportQuery {

@@ -25,18 +25,16 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
   const work = useLongWork<CopyEvent>(`The copy from ${topic}`, onClose);
 
   const position = view.position === "newest" || view.position === "live" ? "oldest" : view.position;
-  const query = apiQuery({ ...view, position });
+  const query = { ...apiQuery({ ...view, position }), limit: 0 }; // a limit of 0 copies all matches
   const counted = useRecordCount(topic, query);
-  // The limit leaves out the records that arrive after the count. Without a complete count, 0 stands for no limit.
-  const limit = counted.progress?.complete ? Number(counted.progress.matched) : 0;
-  const mayHaveRecords = counted.ended && (limit > 0 || !counted.progress?.complete);
   const error = work.error ?? counted.error;
 
   const run = (e: FormEvent) => {
     e.preventDefault();
     setProgress(undefined);
 
-    const body: CopyRange = { ...query, limit, to, keepPartition, keepTimestamp, allowExpired, addOriginHeaders };
+    // The cursor leaves out the records that have arrived since the count.
+    const body: CopyRange = { ...query, cursor: counted.range, to, keepPartition, keepTimestamp, allowExpired, addOriginHeaders };
     void work.start(api(id, `/topics/${seg(topic)}/messages/copy`), body, (event) => {
       if (event.progress) setProgress(event.progress);
       // The warnings are about records that were not copied.
@@ -70,7 +68,7 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
         )}
         <DialogButtons>
           <StopButton work={work} onClose={onClose} />
-          <button type="submit" className="btn primary" disabled={!to || !mayHaveRecords || work.running}>
+          <button type="submit" className="btn primary" disabled={!to || !counted.range || work.running}>
             Copy
           </button>
         </DialogButtons>
@@ -79,9 +77,9 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
   );
 }
 
-function countText({ progress, ended, error }: RecordCount): string {
+function countText({ progress, range, error }: RecordCount): string {
   if (error) return "The records could not be counted.";
   if (!progress) return "Counting…";
-  if (!ended) return `Counting: ${count(progress.matched)} so far…`;
+  if (!range) return `Counting: ${count(progress.matched)} so far…`;
   return `${progress.complete ? "" : "At least "}${plural(progress.matched, "record")} will be copied.`;
 }

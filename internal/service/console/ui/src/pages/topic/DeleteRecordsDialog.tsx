@@ -110,7 +110,7 @@ export function DeleteRecordsDialog({ topic, onClose, onDone }: { topic: Topic; 
 function OlderRecords({ topic, before, partitions }: { topic: string; before: string; partitions?: number[] }) {
   const settled = useDebounced(before) === before;
   const query = { position: "time" as const, timestamp: before, partitions, filter: `timestamp < ${before}` };
-  const { progress, ended, error } = useRecordCount(topic, settled ? query : undefined);
+  const { progress, range, error } = useRecordCount(topic, settled ? query : undefined);
 
   const rule = "Each partition is cut only up to its first record at or after this time.";
   if (progress && progress.matched !== "0") {
@@ -122,7 +122,7 @@ function OlderRecords({ topic, before, partitions }: { topic: string; before: st
     );
   }
   if (progress?.complete) return null;
-  return <p className="muted">{error || ended ? `Older records may stay. ${rule}` : "Checking whether older records will stay…"}</p>;
+  return <p className="muted">{error || range ? `Older records may stay. ${rule}` : "Checking whether older records will stay…"}</p>;
 }
 
 /** Returns the request, or undefined while the form is incomplete. An empty partition stands for all of them. */

@@ -7,7 +7,8 @@ import { api, useCluster } from "../../lib/cluster.ts";
 /** A count that is under way or has ended. It is exact only if progress is complete. */
 export interface RecordCount {
   progress?: Progress;
-  ended?: boolean;
+  /** Once the count has ended, the cursor that selects the offsets that it was to read. */
+  range?: string;
   error?: ApiError;
 }
 
@@ -23,7 +24,7 @@ export function useRecordCount(topic: string, query: MessageQuery | undefined): 
     const stop = new AbortController();
     const show = ({ progress, end, error }: ScanEvent) => {
       if (error) setLatest({ key, error: new ApiError(error.code, error.message, error.hint) });
-      else setLatest({ key, progress: end?.progress ?? progress, ended: Boolean(end) });
+      else setLatest({ key, progress: end?.progress ?? progress, range: end?.range });
     };
     readNdjson(address(path), JSON.parse(key), stop.signal, show).catch(
       (e: unknown) => !stop.signal.aborted && setLatest({ key, error: ApiError.of(e) }),
