@@ -340,7 +340,7 @@ install_kubernetes() {
   once "$dir/.stamp" "${versions[*]}" kubernetes_tools "$dir" "${versions[@]}"
 }
 
-[ $# -gt 0 ] || set -- lint site clients browser network docker s3
+[ $# -gt 0 ] || set -- lint site clients browser network s3
 for group in "$@"; do
   if ! declare -F "install_$group" >/dev/null; then
     echo "deps: unknown group $group; the groups are listed in scripts/deps.sh" >&2

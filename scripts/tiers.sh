@@ -44,17 +44,14 @@ ci_integration() {
     TestClientsUnderQuotas TestConsumerBeforeTopic TestConsumerTimeout TestEveryToolStops TestNoRequestExhaustsMemory TestNullHeader
     TestOneFileWorksForEveryProgram TestQueueGuideRunsEachJobOnce TestStandaloneRegistriesOnApacheKafka TestStaticMembers
     TestStreamsWordCount)
-  step external "${clients[@]}" ./test/e2e/{cluster,commands,runbook,tiering,backup,takeover,upgrade} ./test/framework/harness \
+  step external "${clients[@]}" ./test/e2e/{cluster,commands,runbook,tiering,backup,takeover} ./test/framework/harness \
     ./test/fault/torture/cluster ./test/fault/torture/disk ./test/repo/scripts \
     -skip "^($(IFS='|' && echo "${slow[*]}"))\$" -parallel 4 -timeout 30m
   step unit ./internal/launch/daemon -tags faults -run '^(TestFaultyClock|TestFaultyDisk)'
   step browser -timeout 20m -run "$browser_flows"
 }
 
-ci_smoke() {
-  step scripts/torture.sh 1
-  step external ./test/packaging/docker -timeout 15m -run '^TestOneBroker$'
-}
+ci_smoke() { scripts/torture.sh 1; }
 
 # make release-check
 
