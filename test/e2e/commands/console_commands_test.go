@@ -167,6 +167,7 @@ func notRun() map[string]string {
 	const none = "it leaves the command empty"
 	return map[string]string{
 		"logout": none, "removeCluster": none, "controlTail": none, "saveSearch": none, "removeSearch": none, "testNotification": none,
+		"removeOthersCluster": none, "stopStream": none,
 		"getMessagesCommand": "see compareRecords", "planBalancing": "it has the command of startBalancing",
 		"getOverview": "see TestDemo", "controlLab": "see TestDemo", "controlDemo": "see TestDemo",
 		"retryJobs": "see TestJobsTab", "skipJobs": "see TestJobsTab",
