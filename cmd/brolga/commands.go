@@ -42,14 +42,7 @@ controller the only voter. Metadata changes that this controller has not receive
 The old metadata log is backed up first. Partition data is not changed.`,
 		Example: `brolga quorum recover server.properties --dry-run
 brolga quorum recover server.properties --other-voters-stopped`,
-		Args: func(cmd *cobra.Command, args []string) error {
-			// --config is another way to give the file argument.
-			if cmd.Flags().Changed("config") {
-				args = append(args, local.File)
-			}
-			return local.Args(cmd, args)
-		},
-		Complete: []native.Names{native.Files}, Effect: native.Destroys,
+		Args: local.Args, Complete: []native.Names{native.Files}, Effect: native.Destroys,
 		Run: func(c *native.Call, _ []string) error {
 			c.Yes = c.Yes || stopped
 			return recoverQuorum(c, &local)
@@ -58,8 +51,6 @@ brolga quorum recover server.properties --other-voters-stopped`,
 
 	local.Register(cmd)
 	cmd.Flags().BoolVar(&stopped, "other-voters-stopped", false, "confirm that all other voters are stopped; the same as --yes")
-	cmd.Flags().StringVar(&local.File, "config", "", "the properties file, as for kafka-storage")
-	cmd.Flag("config").Hidden = true
 
 	family := native.Family("quorum", "Recover a metadata quorum that has lost its majority", cmd)
 	family.GroupID = cli.Operations

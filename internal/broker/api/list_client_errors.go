@@ -18,7 +18,7 @@ func (a *API) listClientErrors(c *Call, query adminapi.ClientErrorsQuery) (admin
 		return a.listControllerErrors(c, query)
 	}
 
-	result := adminapi.ClientErrors{Node: a.BrokerID, AllErrors: query.AllErrors}
+	result := adminapi.ClientErrors{Node: a.BrokerID}
 	entries := append(a.clientErrors.recent(c.NowMs), a.Logins.clientErrors.recent(c.NowMs)...)
 	for _, entry := range entries {
 		topicWasCreated := entry.code == wire.UnknownTopicOrPartition && c.Image.TopicByName(entry.request.Name) != nil

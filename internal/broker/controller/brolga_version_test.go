@@ -14,7 +14,7 @@ func (f *fixture) useKafkaFormats() {
 	f.inject(&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion})
 }
 
-func TestLevelsOfDevelopmentBuildsCannotBeFinalized(t *testing.T) {
+func TestUnknownLevelsCannotBeFinalized(t *testing.T) {
 	f := newFixture(t)
 	f.useKafkaFormats()
 	for _, u := range []featureUpdate{

@@ -64,23 +64,10 @@ func (n *Node) preflight(ctx context.Context) (err error) {
 
 	scratch.plan = n.plan
 	if err = bootstrap.Explain(opts, scratch.openMetadata()); err == nil {
-		err = scratch.checkStoredMetadata()
+		err = scratch.metadataLog.ReplayStored(newPublisher(scratch.log))
 	}
 	// An openMetadata that has failed may still have opened the log.
 	return errors.Join(scratch.closeMetadata(), err, scratch.metadata.Close())
-}
-
-// checkStoredMetadata verifies that this release can read the node's metadata log and snapshot.
-func (n *Node) checkStoredMetadata() error {
-	p := newPublisher(n.log)
-	if err := n.metadataLog.ReplayStored(p); err != nil {
-		return err
-	}
-	if p.Image().IsFromDevelopmentBuild() {
-		return errors.New("the data was written by a development build from before 0.1.0, which this release does not support; " +
-			"start that build again, or set log.dirs to empty directories to create a new cluster")
-	}
-	return nil
 }
 
 // checkListeners verifies that all listeners can be opened. It releases the ports again, because other nodes treat an

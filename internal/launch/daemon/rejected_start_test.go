@@ -129,11 +129,6 @@ var rejectedStarts = []struct {
 	{"newer format: second directory", "newer release", func(v *volume) { v.replace("b/meta.properties", "#", "brolga.format=2") }},
 	{"newer metadata record", "newer release", appendUnknownRecord},
 	{"newer feature level", "newer release", func(v *volume) { v.finalize(metadata.BrolgaVersion, metadata.LatestBrolgaLevel+1) }},
-	{"development build", "development build", func(v *volume) { v.finalize(metadata.BrolgaVersion, 5) }},
-	{"development build: second feature", "development build", func(v *volume) {
-		v.finalize(metadata.BrolgaVersion, 0)
-		v.finalize("brolga.storage.version", 2)
-	}},
 	{"damaged raft state", "raft-state", func(v *volume) { v.write(metadataLog+"/raft-state", "x") }},
 	{"truncated metadata log", "metadata quorum", func(v *volume) { check(v.T, os.Truncate(v.path(firstSegment), 100)) }},
 	{"damaged bootstrap records", "bootstrap.checkpoint", func(v *volume) { v.write("a/bootstrap.checkpoint", strings.Repeat("x", 100)) }},

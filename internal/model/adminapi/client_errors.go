@@ -54,8 +54,6 @@ func (q ClientErrorsQuery) Matches(d *ClientError) bool {
 type ClientErrors struct {
 	Node    int32         `json:"node"`
 	Denials []ClientError `json:"denials"`
-	// AllErrors repeats the field of the query. The collector of 0.1.0 reports a node as missing without it.
-	AllErrors bool `json:"allErrors,omitempty"`
 }
 
 // ClientErrorKey identifies the errors that are counted together. ResourceType and Operation have the values of the Kafka protocol.

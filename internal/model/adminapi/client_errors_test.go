@@ -22,7 +22,7 @@ func TestDenialsOfBrokersAreCombined(t *testing.T) {
 	t.Parallel()
 	brokers := map[int32]kmsg.Requestor{4: nil} // offline
 	for id := range int32(3) {
-		brokers[id] = denyingNode{Node: id, AllErrors: true, Denials: []ClientError{
+		brokers[id] = denyingNode{Node: id, Denials: []ClientError{
 			{ClientErrorKey: ClientErrorKey{ClientID: "retrying"}, Count: 1,
 				LastMs: 2, AgesMs: []int64{int64(id) * 10}, PersistMs: 20, Routine: true},
 			{ClientErrorKey: ClientErrorKey{ClientID: "fenced once"}, Count: 1, LastMs: 1, AgesMs: []int64{5}, PersistMs: 20},

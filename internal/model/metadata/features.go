@@ -19,7 +19,7 @@ const BrolgaVersion = "brolga.version"
 
 // The levels of BrolgaVersion above 0.
 const (
-	// OwnFormatsLevel allows brolga's own metadata records and files. Levels 1 to 5 are refused.
+	// OwnFormatsLevel allows brolga's own metadata records and files. Levels 1 to 5 cannot be selected.
 	OwnFormatsLevel int16 = 6
 	// KeyOrderLevel allows share.delivery.order=key, which a node of level 6 would ignore.
 	KeyOrderLevel int16 = 7
@@ -28,9 +28,6 @@ const (
 	// LatestBrolgaLevel is the highest level that this release supports. New clusters start with it.
 	LatestBrolgaLevel = DeletionProtectionLevel
 )
-
-// developmentStorageVersion is a second feature that development builds finalized.
-const developmentStorageVersion = "brolga.storage.version"
 
 // OwnFormatsFeatures lists, for operators, what is disabled unless Image.HasOwnFormats.
 const OwnFormatsFeatures = "tiered storage, backups, mirroring, balancing, roles and group ACLs, the journal of log.durability=fsync, " +
@@ -59,12 +56,6 @@ func (i *Image) CheckBrolgaFeatures() error {
 		return fmt.Errorf("%s is %d", BrolgaVersion, i.BrolgaLevel())
 	}
 	return nil
-}
-
-// IsFromDevelopmentBuild reports whether the metadata has the feature levels of a build from before 0.1.0, which no release
-// supports.
-func (i *Image) IsFromDevelopmentBuild() bool {
-	return !i.HasOwnFormats() && (i.BrolgaLevel() > 0 || i.Feature(developmentStorageVersion) > 0)
 }
 
 // CanRead reports whether this release can use metadata in which the feature is finalized at the given level.

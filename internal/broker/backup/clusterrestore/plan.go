@@ -160,10 +160,6 @@ func (p *planner) addFeatures() error {
 	if levels[metadata.MetadataVersion] == 0 {
 		return errors.New("invalid backup: it has no " + metadata.MetadataVersion)
 	}
-	if p.backup.Image.IsFromDevelopmentBuild() {
-		return errors.New("the backup was taken by a development build from before 0.1.0, which this release does not support; " +
-			"restore it with that build")
-	}
 
 	p.add(&wire.FeatureLevelRecord{Name: metadata.MetadataVersion, FeatureLevel: levels[metadata.MetadataVersion]})
 	for _, name := range slices.Sorted(maps.Keys(levels)) {

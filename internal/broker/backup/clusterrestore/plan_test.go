@@ -247,7 +247,6 @@ func TestPlanErrors(t *testing.T) {
 		"invalid --brokers":           {testBackup(t), Options{}},
 		"matches no topic":            {testBackup(t), Options{Brokers: []int32{1}, Topics: regexp.MustCompile("typo")}},
 		"with a newer release":        {testBackup(t, &wire.FeatureLevelRecord{Name: "future.version", FeatureLevel: 1}), one},
-		"by a development build":      {testBackup(t, &wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: 5}), one},
 		"no valid entry for orders-0": {short, one},
 	} {
 		if _, err := NewPlan(c.d, c.o); err == nil || !strings.Contains(err.Error(), text) {

@@ -74,10 +74,6 @@ func (s *survivor) read() (err error) {
 		return fmt.Errorf("Failed to read the metadata log in %s: %w", s.dir, err)
 	}
 
-	if s.replay.image.IsFromDevelopmentBuild() {
-		return errors.New("the data was written by a development build from before 0.1.0, which this release does not support; " +
-			"recover it with that build")
-	}
 	// The only voter has no other controller to turn to, so its operator may accept even the loss of everything.
 	lastResort := s.stored.Damage != nil && (s.cfg.IsStandalone() || len(s.cfg.Voters()) == 1)
 	if s.replay.image.Feature(metadata.MetadataVersion) == 0 && !lastResort {

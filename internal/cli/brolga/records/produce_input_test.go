@@ -22,7 +22,7 @@ import (
 const (
 	mark      = "\ufeff"
 	exported  = `{"topic":"t","partition":0,"offset":7,"timestamp":1795395723045,"key":"é","value":"v","headers":[]}` + "\n"
-	oldExport = `{"partition":0,"offset":"2","timestamp":"1700000000000","key":"k","value":"v","valueDeserializer":"cbor","headers":[]}`
+	unknownExport = `{"partition":0,"offset":"2","timestamp":"1700000000000","key":"k","value":"v","valueDeserializer":"cbor","headers":[]}`
 )
 
 func withCRLF(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") }
@@ -159,9 +159,8 @@ func TestRefusedInputNamesTheCause(t *testing.T) {
 		{"--input json", "[\n", 2, "--input array"},
 		{"", mark + "\n{\n", 2, "jq -c"},
 		{"", mark + "\n" + `{"key":"k","value":"v"}`, 2, "--input json"},
-		{"", oldExport, 1, "earlier release of the console.*newest first"},
-		{"--raw", mark + oldExport, 1, "earlier release of the console"},
-		{"--input json", oldExport, 1, "earlier release of the console"},
+		{"", unknownExport, 2, "looks like a whole record"},
+		{"--input json", unknownExport, 1, "expected a record such as"},
 		{"--input array", "", 1, "not a JSON array"},
 		{"--input array", `{"id":1}`, 1, "not a JSON array"},
 		{"--input array", "[1,\n2,\n", 1, "invalid JSON: unexpected EOF"},

@@ -22,12 +22,8 @@ import (
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 )
 
-// The files that are refused with the same advice, with and without --input json.
-var (
-	errArray     = native.Usagef("this looks like a JSON array; add --input array to write its elements, or --input lines to write each line")
-	errOldExport = errors.New("this is an export from an earlier release of the console, which may be newest first and lack the " +
-		"original bytes; export the records again, or use brolga consume --json")
-)
+// errArray refuses a JSON array, with and without --input json.
+var errArray = native.Usagef("this looks like a JSON array; add --input array to write its elements, or --input lines to write each line")
 
 // detectInput returns the format of an input by its first line, or an error if the user has to choose. Only values have a key
 // field, so hasKeyField settles a line that merely resembles a record.
@@ -51,8 +47,6 @@ func detectInput(line []byte, hasKeyField bool) (string, error) {
 	switch {
 	case count(all...) == len(all), count(kcat...) == len(kcat):
 		return inputJSON, nil
-	case fields["topic"] == nil && count(all...) == len(all)-1 && fields["offset"][0] == '"':
-		return "", errOldExport
 	case !hasKeyField && count("value") > 0 && count("key", "headers", "partition", "valueEncoding", "valueOriginal") > 0:
 		return "", native.Usagef("this looks like a whole record; add --input json if it is, or --input lines to write it as a value")
 	}
@@ -91,7 +85,7 @@ func fromJSON(line []byte) (*parsedRecord, error) {
 	var parsed records.JSONRecord[json.RawMessage]
 	switch err := jsonv2.Unmarshal(bytes.TrimRightFunc(line, unicode.IsSpace), &parsed, recordOptions); {
 	case err != nil:
-		if _, err := detectInput(line, false); errors.Is(err, errArray) || errors.Is(err, errOldExport) {
+		if _, err := detectInput(line, false); errors.Is(err, errArray) {
 			return nil, err
 		}
 		return nil, fmt.Errorf(`%s; expected a record such as {"key": "k", "value": "v", "headers": {"name": "v"}}`, explainJSON(err))
