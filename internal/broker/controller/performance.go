@@ -90,12 +90,12 @@ type noOpTimer struct{}
 // scheduleNoOp periodically writes a NoOpRecord, so that readers can see the metadata log advancing (KIP-835). brolga's
 // nodes do not depend on these records, so they are only written if the interval is configured.
 func (m *machine) scheduleNoOp() {
-	const key = "metadata.max.idle.interval.ms"
-	if !m.Static.IsSet(key) || m.Static.Long(key) == 0 {
+	intervalMs := m.Static.Applied("metadata.max.idle.interval.ms")
+	if intervalMs == 0 {
 		return
 	}
 
-	m.shard.Schedule(noOpTimer{}, m.Static.Long(key), func(int64) shard.Result {
+	m.shard.Schedule(noOpTimer{}, intervalMs, func(int64) shard.Result {
 		m.scheduleNoOp()
 
 		d, err := m.decision()

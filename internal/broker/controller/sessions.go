@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
@@ -15,8 +16,6 @@ const (
 )
 
 const (
-	// defaultSessionMs is the default session timeout, a third of Kafka's default.
-	defaultSessionMs = 3000
 	// newControllerSessionMs is the initial session timeout after a controller failover, unless a timeout is
 	// configured.
 	newControllerSessionMs = 2000
@@ -76,19 +75,17 @@ func (m *machine) sessionNow() int64 {
 // sessionTimeoutMs returns the session timeout. If only the heartbeat interval is configured, the timeout covers at
 // least three intervals.
 func (m *machine) sessionTimeoutMs() int64 {
-	switch {
-	case m.Static.IsSet(sessionTimeoutKey):
-		return m.Static.Long(sessionTimeoutKey)
-	case m.Static.IsSet(heartbeatIntervalKey):
-		return max(defaultSessionMs, 3*m.Static.Long(heartbeatIntervalKey))
+	timeout := m.Static.Applied(sessionTimeoutKey)
+	if m.Static.IsSet(sessionTimeoutKey) {
+		return timeout
 	}
-	return defaultSessionMs
+	return max(timeout, 3*m.Static.Applied(heartbeatIntervalKey))
 }
 
 // newControllerTimeoutMs returns the initial session timeout after a controller failover.
 func (m *machine) newControllerTimeoutMs() int64 {
 	timeout := m.sessionTimeoutMs()
-	if m.Static.IsSet(sessionTimeoutKey) || timeout > defaultSessionMs {
+	if m.Static.IsSet(sessionTimeoutKey) || timeout > config.OwnDefaultLong(sessionTimeoutKey) {
 		return timeout
 	}
 	return newControllerSessionMs

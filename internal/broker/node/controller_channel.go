@@ -20,7 +20,7 @@ func (n *Node) newChannel() *membership.Channel {
 	}
 
 	channel.Heartbeats = peer.NewConn(n.peerOptions("heartbeat", membership.HeartbeatTimeout), channel.Address)
-	requestTimeout := n.durationOr("controller.socket.timeout.ms", membership.RequestTimeout.Milliseconds())
+	requestTimeout := millis(n.cfg, "controller.socket.timeout.ms")
 	channel.Requests = peer.NewConn(n.peerOptions("controller", requestTimeout), channel.Address)
 	return channel
 }

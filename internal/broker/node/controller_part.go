@@ -132,7 +132,7 @@ func (n *Node) awaitsAllVoters() bool {
 func (c *controllerPart) newNetwork() *quorum.Network {
 	// The callbacks are closures because c.quorum is opened after its transport.
 	return quorum.NewNetwork(quorum.NetworkOptions{
-		Peer:         c.peerOptions("raft", c.durationOr("controller.quorum.request.timeout.ms", 2000)),
+		Peer:         c.peerOptions("raft", millis(c.cfg, "controller.quorum.request.timeout.ms")),
 		ClusterID:    c.clusterID,
 		NodeID:       c.cfg.NodeID(),
 		DirectoryID:  c.metadata.ID,

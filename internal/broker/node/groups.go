@@ -227,9 +227,7 @@ func shardLogOptions(cfg *config.Static, topic string) replica.ShardLogOptions {
 		opts.Codec = batch.Codec(cfg.Int("share.coordinator.state.topic.compression.codec"))
 		loadKey = "share.coordinator.load.buffer.size"
 	}
-	if cfg.IsSet(loadKey) {
-		opts.LoadBytes = cfg.Int(loadKey)
-	}
+	opts.LoadBytes = int(cfg.Applied(loadKey))
 	return opts
 }
 

@@ -12,14 +12,8 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-const (
-	// defaultHeartbeatMs and defaultSessionMs apply unless they are configured. With Kafka's defaults of 2 and 9
-	// seconds, detecting a dead broker would take three times as long.
-	defaultHeartbeatMs = 500
-	defaultSessionMs   = 3000
-	// standaloneHeartbeatMs is the heartbeat interval of a standalone node, which needs no failure detection.
-	standaloneHeartbeatMs = 5000
-)
+// standaloneHeartbeat is the default heartbeat interval of a standalone node, which needs no failure detection.
+const standaloneHeartbeat = 5 * time.Second
 
 // join registers the broker, and waits until its own image shows it as unfenced. At that point the partitions that it leads are ready.
 func (b *brokerPart) join(ctx context.Context) error {
@@ -56,9 +50,11 @@ func (b *brokerPart) leave() {
 
 // buildRegistrar creates the registrar without starting it.
 func (b *brokerPart) buildRegistrar(advertised []metadata.Endpoint) {
-	heartbeatMs, sessionMs := int64(defaultHeartbeatMs), int64(defaultSessionMs)
-	if b.cfg.IsStandalone() {
-		heartbeatMs, sessionMs = standaloneHeartbeatMs, 3*standaloneHeartbeatMs
+	duration := func(key string, standalone time.Duration) time.Duration {
+		if b.cfg.IsStandalone() && !b.cfg.IsSet(key) {
+			return standalone
+		}
+		return millis(b.cfg, key)
 	}
 
 	b.registrar = membership.NewRegistrar(membership.RegistrarOptions{
@@ -71,8 +67,8 @@ func (b *brokerPart) buildRegistrar(advertised []metadata.Endpoint) {
 		WantsFence:   func() bool { return !b.listening.Load() || (b.hanging != nil && b.hanging.Hangs.Load()) },
 		Wake:         b.heartbeatWanted,
 		RegisteredAs: b.saveRegistration,
-		Interval:     b.durationOr("broker.heartbeat.interval.ms", heartbeatMs),
-		Session:      b.durationOr("broker.session.timeout.ms", sessionMs),
+		Interval:     duration("broker.heartbeat.interval.ms", standaloneHeartbeat),
+		Session:      duration("broker.session.timeout.ms", 3*standaloneHeartbeat),
 		ReportLimit:  millis(b.cfg, "log.dir.failure.timeout.ms"),
 	})
 

@@ -40,7 +40,7 @@ func (n *Node) watchDisks() {
 		return
 	}
 
-	session := n.durationOr("broker.session.timeout.ms", defaultSessionMs)
+	session := millis(n.cfg, "broker.session.timeout.ms")
 	n.hanging = assignment.NewHangingDisk(n.opts.FS, assignment.HangingDiskOptions{
 		Log:     n.log,
 		Broker:  n.cfg.NodeID(),

@@ -12,7 +12,12 @@ import (
 // settings that are not configured, the quorum uses its own defaults, which are often shorter
 // than Kafka's.
 func quorumOptions(cfg *config.Static) quorum.Options {
-	opts := quorum.Options{Log: metadataLogConfig(cfg), ElectionTicks: electionTicks(cfg)}
+	opts := quorum.Options{
+		Log:             metadataLogConfig(cfg),
+		ElectionTicks:   electionTicks(cfg),
+		ElectionBackoff: millis(cfg, "controller.quorum.election.backoff.max.ms"),
+		Linger:          millis(cfg, "controller.quorum.append.linger.ms"),
+	}
 
 	for key, field := range map[string]*int{
 		"controller.quorum.fetch.max.bytes":          &opts.MaxMessageBytes,
@@ -21,15 +26,6 @@ func quorumOptions(cfg *config.Static) quorum.Options {
 	} {
 		if cfg.IsSet(key) {
 			*field = cfg.Int(key)
-		}
-	}
-
-	for key, field := range map[string]*time.Duration{
-		"controller.quorum.append.linger.ms":        &opts.Linger,
-		"controller.quorum.election.backoff.max.ms": &opts.ElectionBackoff,
-	} {
-		if cfg.IsSet(key) {
-			*field = millis(cfg, key)
 		}
 	}
 

@@ -35,7 +35,7 @@ func (b *brokerPart) buildReplicas() {
 		opts.BrokerEpoch = b.brokerEpoch
 		opts.Alive, opts.Fenced = b.registrar.Alive, b.registrar.KnowsFenced
 		opts.Replication = replicationConfig(b.cfg)
-		opts.Replication.SessionTimeout = b.durationOr("broker.session.timeout.ms", defaultSessionMs) // the same timeout as the registrar's
+		opts.Replication.SessionTimeout = millis(b.cfg, "broker.session.timeout.ms") // the same timeout as the registrar's
 		opts.ThrottledRates = b.throttled.both
 	}
 	b.remote.Connect(&opts)

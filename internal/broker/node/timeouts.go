@@ -11,17 +11,9 @@ import (
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
-// millis returns the value of a key that is in milliseconds.
+// millis returns the value that applies for a key that is in milliseconds.
 func millis(cfg *config.Static, key string) time.Duration {
-	return time.Duration(cfg.Long(key)) * time.Millisecond
-}
-
-// durationOr is millis for a key that is set, and returns defaultMs otherwise.
-func (n *Node) durationOr(key string, defaultMs int64) time.Duration {
-	if n.cfg.IsSet(key) {
-		return millis(n.cfg, key)
-	}
-	return time.Duration(defaultMs) * time.Millisecond
+	return time.Duration(cfg.Applied(key)) * time.Millisecond
 }
 
 // startupTimeout returns how long a broker waits to join its cluster.
@@ -38,16 +30,14 @@ func startupTimeout(cfg *config.Static) time.Duration {
 
 // connectTimeout returns the timeout for connecting to another node. If both of Kafka's settings are configured, the lower applies.
 func connectTimeout(cfg *config.Static) time.Duration {
-	limit := time.Second // latency within a cluster is low
-	for _, key := range []string{"socket.connection.setup.timeout.ms", "socket.connection.setup.timeout.max.ms"} {
-		if cfg.IsSet(key) {
-			limit = millis(cfg, key)
-		}
+	const key, maxKey = "socket.connection.setup.timeout.ms", "socket.connection.setup.timeout.max.ms"
+	switch {
+	case !cfg.IsSet(maxKey):
+		return millis(cfg, key)
+	case !cfg.IsSet(key):
+		return millis(cfg, maxKey)
 	}
-	if cfg.IsSet("socket.connection.setup.timeout.ms") {
-		limit = min(limit, millis(cfg, "socket.connection.setup.timeout.ms"))
-	}
-	return limit
+	return min(millis(cfg, key), millis(cfg, maxKey))
 }
 
 // checkpointInterval returns the interval at which the directories checkpoint start offsets, recovery points and high

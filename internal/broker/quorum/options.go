@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metrics"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
@@ -19,7 +20,6 @@ import (
 const (
 	DefaultTickMs         = 50
 	DefaultHeartbeatTicks = 2
-	DefaultElectionTicks  = 14
 )
 
 // Role is notified of this node's leadership. Neither method may block or call back into the
@@ -156,7 +156,7 @@ func (o Options) withDefaults() (Options, error) {
 		o.HeartbeatTicks = DefaultHeartbeatTicks
 	}
 	if o.ElectionTicks == 0 {
-		o.ElectionTicks = DefaultElectionTicks
+		o.ElectionTicks = int(config.OwnDefaultLong("controller.quorum.election.timeout.ms")) / DefaultTickMs
 	}
 
 	return o, o.check()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
@@ -13,7 +14,7 @@ import (
 type ShardLogOptions struct {
 	NowMs func() int64 // the clock for the records' timestamps
 	Codec batch.Codec  // compression codec for appended batches
-	// LoadBytes is the size of each read during loading; 0 means 1 MiB.
+	// LoadBytes is the size of each read during loading; 0 selects the default.
 	LoadBytes int
 	// KeptBytes returns the size of the largest buffer retained between appends
 	// (group.coordinator.cached.buffer.max.bytes); nil means 1 MiB.
@@ -24,7 +25,7 @@ type ShardLogOptions struct {
 // most recently registered one is notified of commits.
 func (p *Partition) ShardLog(opts ShardLogOptions) shard.Log {
 	if opts.LoadBytes == 0 {
-		opts.LoadBytes = 1 << 20
+		opts.LoadBytes = int(config.OwnDefaultLong("offsets.load.buffer.size"))
 	}
 	if opts.KeptBytes == nil {
 		opts.KeptBytes = func() int { return 1 << 20 }

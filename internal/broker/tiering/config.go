@@ -32,10 +32,6 @@ type Config struct {
 	CollectInterval time.Duration // storage.gc.interval.ms
 }
 
-// defaultInterval applies unless remote.log.manager.task.interval.ms is set. An inspection needs no store access, so it
-// can run far more often than Kafka's 30 seconds, which keeps the backlog on a busy disk small.
-const defaultInterval = time.Second
-
 // ConfigOf returns the settings in a broker's effective configuration.
 func ConfigOf(effective *config.Effective) Config {
 	const prefix = "remote.log.manager."
@@ -52,7 +48,7 @@ func ConfigOf(effective *config.Effective) Config {
 	}
 
 	cfg := Config{
-		Interval:        defaultInterval,
+		Interval:        time.Duration(min(effective.Static.Applied(prefix+"task.interval.ms"), maxDurationMs)) * time.Millisecond,
 		RollInterval:    ms("log.retention.check.interval.ms"),
 		Uploads:         int(number(prefix + "copier.thread.pool.size")),
 		Expirations:     int(number(prefix + "expiration.thread.pool.size")),
@@ -69,10 +65,6 @@ func ConfigOf(effective *config.Effective) Config {
 
 	jitter, _ := effective.Lookup(prefix + "task.retry.jitter")
 	cfg.Jitter, _ = strconv.ParseFloat(jitter, 64) // validated as well
-	// Kafka's default for this setting does not apply. See defaultInterval.
-	if effective.Static.IsSet(prefix + "task.interval.ms") {
-		cfg.Interval = ms(prefix + "task.interval.ms")
-	}
 	return cfg
 }
 

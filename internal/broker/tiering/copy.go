@@ -212,7 +212,7 @@ func (m *Manager) copyLog(image *metadata.Image, key metadata.PartitionID, copie
 // copyObject verifies an object of the source and stores it under the same ID and generation. It shares the upload throttle.
 func (m *Manager) copyObject(storageID wire.UUID, s remotelog.StoredSegment) error {
 	for delay := m.throttle.Delay(); delay > 0 && m.ctx.Err() == nil; delay = m.throttle.Delay() {
-		m.o.Sched.Sleep(m.ctx, min(delay, defaultInterval))
+		m.o.Sched.Sleep(m.ctx, min(delay, time.Second))
 	}
 	m.throttle.Take(int(s.Size()))
 

@@ -16,7 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/storage/remote/objstore/objstoretest"
 )
 
-const tick = defaultInterval + time.Millisecond
+const tick = time.Second + time.Millisecond
 
 var unreachable = objstoretest.Fault{Err: objstore.ErrUnreachable}
 

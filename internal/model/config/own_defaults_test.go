@@ -23,3 +23,20 @@ func TestOwnDefaultsAreDescribed(t *testing.T) {
 		}
 	}
 }
+
+func TestApplied(t *testing.T) {
+	s, err := Load(Standalone(), []string{"broker.heartbeat.interval.ms=70"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]int64{
+		"broker.heartbeat.interval.ms": 70,        // set
+		"broker.session.timeout.ms":    3000,      // brolga's default
+		"socket.request.max.bytes":     100 << 20, // automatic, which the component resolves
+		"request.timeout.ms":           30_000,    // Kafka's default
+	} {
+		if got := s.Applied(name); got != want {
+			t.Errorf("Applied(%s) = %d, want %d", name, got, want)
+		}
+	}
+}

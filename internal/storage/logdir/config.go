@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/fair"
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metrics"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
@@ -42,7 +43,7 @@ type Config struct {
 	// (log.initial.task.delay.ms), at most RetentionInterval.
 	FirstRetention          time.Duration
 	ProducerIDCheckInterval time.Duration // producer.id.expiration.check.interval.ms; 0 means 10 min
-	CheckpointEvery         time.Duration // interval for checkpointing start offsets and high watermarks; 0 means 5 s
+	CheckpointEvery         time.Duration // interval for checkpointing start offsets and high watermarks; 0 selects the default
 
 	// MoveWindow is the burst window of the throttle for moves between directories; 0 means 300 ms.
 	MoveWindow time.Duration
@@ -127,7 +128,7 @@ func (c Config) withDefaults() Config {
 		c.ProducerIDCheckInterval = 10 * time.Minute
 	}
 	if c.CheckpointEvery == 0 {
-		c.CheckpointEvery = 5 * time.Second
+		c.CheckpointEvery = time.Duration(config.OwnDefaultLong("log.flush.offset.checkpoint.interval.ms")) * time.Millisecond
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)

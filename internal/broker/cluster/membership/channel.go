@@ -10,10 +10,9 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// Timeouts for requests to the controller: heartbeats, a broker's other requests, and forwarded client requests.
+// Timeouts for requests to the controller: heartbeats and forwarded client requests.
 const (
 	HeartbeatTimeout = time.Second
-	RequestTimeout   = 5 * time.Second
 	ForwardTimeout   = 30 * time.Second
 )
 

@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	mark      = "\ufeff"
-	exported  = `{"topic":"t","partition":0,"offset":7,"timestamp":1795395723045,"key":"é","value":"v","headers":[]}` + "\n"
+	mark          = "\ufeff"
+	exported      = `{"topic":"t","partition":0,"offset":7,"timestamp":1795395723045,"key":"é","value":"v","headers":[]}` + "\n"
 	unknownExport = `{"partition":0,"offset":"2","timestamp":"1700000000000","key":"k","value":"v","valueDeserializer":"cbor","headers":[]}`
 )
 
