@@ -9,7 +9,7 @@ import (
 
 // Source is the semantic version of this source tree. It ends in -dev between releases; see RELEASING.md.
 // scripts/version.sh reads this line.
-const Source = "0.2.0"
+const Source = "0.3.0"
 
 // archiveCommit is replaced with the commit by git archive (export-subst in .gitattributes).
 const archiveCommit = "$Format:%H$"

@@ -56,6 +56,30 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 }
 
+// TestUpgradeOfAStoppedCluster verifies that this release takes over a cluster of the first one whose nodes have all been stopped.
+func TestUpgradeOfAStoppedCluster(t *testing.T) {
+	t.Parallel()
+	from := olderBinary(t, releases(t)[0])
+	f := fleet.New(t, 3, "min.insync.replicas=2")
+	startAll(t, f, from)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*waittest.Timeout)
+	defer cancel()
+	admin := f.Admin(t)
+	if _, err := admin.CreateTopic(ctx, partitions, 3, nil, topic); err != nil {
+		t.Fatal(err)
+	}
+	load := begin(t, ctx, f)
+	load.awaitProgress(t)
+
+	for _, n := range f.Nodes {
+		n.Stop(t)
+	}
+	startAll(t, f, harness.Binary(t))
+	awaitInSync(t, ctx, admin)
+	load.awaitProgress(t)
+	load.check(t, ctx, f)
+}
+
 // olderBinary returns the executable of an earlier release.
 func olderBinary(t *testing.T, release string) string {
 	t.Helper()
