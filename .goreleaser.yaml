@@ -116,10 +116,14 @@ nfpms:
       - { src: LICENSE, dst: /usr/share/doc/brolga/copyright }
       - { src: bin/release/THIRD_PARTY_LICENSES, dst: /usr/share/doc/brolga/THIRD_PARTY_LICENSES }
       - { src: CHANGELOG.md, dst: /usr/share/doc/brolga/CHANGELOG.md }
+      - { src: SECURITY.md, dst: /usr/share/doc/brolga/SECURITY.md }
+      - { src: deploy/monitoring/*, dst: /usr/share/doc/brolga/deploy/monitoring/ }
+      - { src: docs/README.md, dst: /usr/share/doc/brolga/docs/README.md }
       - { src: docs/explanation, dst: /usr/share/doc/brolga/docs/explanation, type: tree }
       - { src: docs/operate, dst: /usr/share/doc/brolga/docs/operate, type: tree }
       - { src: docs/reference, dst: /usr/share/doc/brolga/docs/reference, type: tree }
-      - { src: docs/use/*.md, dst: /usr/share/doc/brolga/docs/use/ }
+      - { src: docs/tutorials, dst: /usr/share/doc/brolga/docs/tutorials, type: tree }
+      - { src: docs/use, dst: /usr/share/doc/brolga/docs/use, type: tree }
 
 # The archive, the packages and the image of a platform contain the same binary.
 sboms:

@@ -7,7 +7,7 @@
 // Every request passes through middleware.go, which checks the Host header, authenticates the user and enforces read-only
 // mode. The route table in routes.go maps the request to a method of call, defined in a file named after the resource.
 // The method returns a type from package view, manage or records. After changing a route or one of those types, run go generate to
-// update openapi.json and the TypeScript types.
+// update docs/reference/console-openapi.json and the TypeScript types.
 //
 // Most handlers only read data cached by package sampler, which polls each cluster and publishes immutable snapshots.
 // It polls more often while a page is open. Data that only one page needs, such as transactions, is fetched on demand.

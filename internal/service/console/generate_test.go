@@ -17,8 +17,8 @@ func TestGeneratedFilesAreCurrent(t *testing.T) {
 		t.Fatal(err)
 	}
 	for path, want := range map[string][]byte{
-		"openapi.json":        openapi,
-		"ui/src/api/types.ts": spec.TypeScript(root, routes),
+		"../../../docs/reference/console-openapi.json": openapi,
+		"ui/src/api/types.ts":                          spec.TypeScript(root, routes),
 	} {
 		got, err := os.ReadFile(path)
 		if err != nil {

@@ -2,7 +2,6 @@ package httpproxy
 
 import (
 	"cmp"
-	_ "embed" // for the OpenAPI description
 	"encoding/json"
 	"maps"
 	"net/http"
@@ -10,11 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/docs"
 	"github.com/brolga-io/brolga/internal/base/web"
 )
-
-//go:embed openapi.json
-var openAPI string
 
 // route is a method and a path. Its handler returns the body of a successful response, noContent, or nil if it has responded.
 type route struct {
@@ -43,7 +40,7 @@ func routes() []route {
 	return []route{
 		{"GET", "/{$}", empty},
 		{"POST", "/{$}", empty},
-		{"GET", "/openapi.json", func(*call) (any, error) { return json.RawMessage(openAPI), nil }},
+		{"GET", "/openapi.json", func(*call) (any, error) { return json.RawMessage(docs.HTTPProxyOpenAPI), nil }},
 		{"POST", recordsPath, (*call).postRecord},
 		{"GET", recordsPath, (*call).streamRecords},
 

@@ -278,7 +278,7 @@ func (c *cluster) checkRoutes(cause *regexp.Regexp) {
 	var api struct {
 		Paths map[string]map[string]struct{ OperationID string }
 	}
-	b, err := os.ReadFile(filepath.Join(harness.Root(c.t), "internal/service/console/openapi.json"))
+	b, err := os.ReadFile(filepath.Join(harness.Root(c.t), "docs/reference/console-openapi.json"))
 	if err := errors.Join(err, json.Unmarshal(b, &api)); err != nil {
 		c.t.Fatal(err)
 	}

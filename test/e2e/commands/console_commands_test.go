@@ -184,7 +184,7 @@ func methods(t *testing.T) map[string]string {
 		Paths      map[string]map[string]json.RawMessage
 		Components struct{ Schemas map[string]json.RawMessage }
 	}
-	text, err := os.ReadFile(filepath.Join(harness.Root(t), "internal/service/console/openapi.json"))
+	text, err := os.ReadFile(filepath.Join(harness.Root(t), "docs/reference/console-openapi.json"))
 	if err != nil || json.Unmarshal(text, &api) != nil {
 		t.Fatal("failed to read openapi.json", err)
 	}

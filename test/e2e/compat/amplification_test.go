@@ -228,7 +228,7 @@ func (n *attackedNode) attackAPIs(t *testing.T) {
 
 func (n *attackedNode) attackRoutes(t *testing.T) {
 	var api struct{ Paths map[string]map[string]any }
-	description, err := os.ReadFile("../../../internal/service/console/openapi.json")
+	description, err := os.ReadFile("../../../docs/reference/console-openapi.json")
 	if err := errors.Join(err, json.Unmarshal(description, &api)); err != nil || len(api.Paths) == 0 {
 		t.Fatalf("failed to read the routes: %v", err)
 	}

@@ -174,7 +174,7 @@ func consoleTargets(t *testing.T) (all []target) {
 			}
 		}
 	}
-	if err := json.Unmarshal(must(os.ReadFile("../../../internal/service/console/openapi.json")), &api); err != nil {
+	if err := json.Unmarshal(must(os.ReadFile("../../../docs/reference/console-openapi.json")), &api); err != nil {
 		t.Fatal(err)
 	}
 	for path, methods := range api.Paths {

@@ -42,7 +42,7 @@ func proxyTargets(t *testing.T) (all []target) {
 		Components struct{ Schemas map[string]*jsonType }
 		Paths      map[string]map[string]proxyOperation
 	}
-	description := string(must(os.ReadFile("../../../internal/service/httpproxy/openapi.json")))
+	description := string(must(os.ReadFile("../../../docs/reference/http-proxy-openapi.json")))
 	description = strings.ReplaceAll(description, `"additionalProperties": false`, `"additionalProperties": null`)
 	if err := json.Unmarshal([]byte(description), &api); err != nil {
 		t.Fatal(err)

@@ -23,7 +23,7 @@ func write() error {
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile("openapi.json", openapi, 0o644); err != nil {
+	if err := os.WriteFile("../../../docs/reference/console-openapi.json", openapi, 0o644); err != nil {
 		return err
 	}
 	return os.WriteFile("ui/src/api/types.ts", spec.TypeScript(root, routes), 0o644)

@@ -42,7 +42,7 @@ func Open(dir string) (*Pages, error) {
 const index = "index.html"
 
 // Serve responds with the file at a path or, if there is none, with the index page, which routes the path on the
-// client. The path docs/ has the Markdown of the documentation. prefix is the console's base path as the browser sees
+// client. The path docs/ has the files of the documentation. prefix is the console's base path as the browser sees
 // it. It returns false if it can serve neither.
 func (p *Pages) Serve(w http.ResponseWriter, r *http.Request, name, prefix string) bool {
 	name = strings.TrimPrefix(name, "/")

@@ -136,6 +136,12 @@ func TestGuidesAreServed(t *testing.T) {
 			t.Errorf("docs/%s.md is not served", guide)
 		}
 	}
+	for _, name := range []string{"/docs/reference/console-openapi.json", "/docs/reference/http-proxy-openapi.json"} {
+		w, ok := ask(p, name, "")
+		if !ok || w.Header().Get("Content-Type") != "application/json" || !strings.Contains(w.Body.String(), `"openapi"`) {
+			t.Errorf("%s is not served as JSON", name)
+		}
+	}
 	for _, name := range []string{"/docs/use/missing.md", "/docs/use", "/docs/../go.mod", "/docs/docs.go"} {
 		if _, ok := ask(p, name, ""); ok {
 			t.Errorf("%s is served", name)

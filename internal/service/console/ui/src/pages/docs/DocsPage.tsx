@@ -6,7 +6,7 @@ import { to, useCluster } from "../../lib/cluster.ts";
 import { useLoad } from "../../lib/load.ts";
 import { Page, Show } from "../../parts/Page.tsx";
 import css from "./Docs.module.css";
-import { anchor, resolveImage, resolveLink, splitPage } from "./markdown.ts";
+import { anchor, resolveFile, resolveLink, splitPage } from "./markdown.ts";
 
 async function load(page: string, signal: AbortSignal) {
   // Any other character could lead the browser to a path outside of the documentation.
@@ -28,6 +28,8 @@ export default function DocsPage({ page }: { page: string }) {
   const options = useMemo((): MarkdownToJSX.Options => {
     const a = ({ href = "", children }: ComponentProps<"a">) => {
       if (/^https?:/.test(href)) return <a href={href}>{children}</a>;
+      const file = resolveFile(page, href);
+      if (file) return <a href={basePath + file}>{children}</a>;
       const target = resolveLink(page, href);
       // A page that the server does not embed is named without a link.
       if (!target) return children;
@@ -37,7 +39,7 @@ export default function DocsPage({ page }: { page: string }) {
     };
 
     const img = ({ src = "", alt }: ComponentProps<"img">) => {
-      const path = resolveImage(page, src);
+      const path = resolveFile(page, src);
       return path && <img src={basePath + path} alt={alt} />;
     };
 

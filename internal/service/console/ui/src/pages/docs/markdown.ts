@@ -22,8 +22,8 @@ export function resolveLink(page: string, href: string): string | undefined {
   return target ? target[1] + url.hash : undefined;
 }
 
-/** Returns the path of an image on the server, or undefined if the server does not embed it. */
-export function resolveImage(page: string, src: string): string | undefined {
-  const { pathname } = new URL(src, `file:///docs/${page}.md`);
-  return pathname.startsWith("/docs/use/screenshots/") ? pathname : undefined;
+/** Returns the path on the server of an image or an OpenAPI description, or undefined if the server does not embed it. */
+export function resolveFile(page: string, href: string): string | undefined {
+  const { pathname } = new URL(href, `file:///docs/${page}.md`);
+  return /^\/docs\/(use\/screenshots\/|reference\/[\w-]+\.json$)/.test(pathname) ? pathname : undefined;
 }
