@@ -98,7 +98,7 @@ release_check_packages() {
 
 release_check_models() { external ./test/fault/models -parallel 2 -timeout 55m; }
 
-# Ordinary workloads, and the limits that SECURITY.md guarantees. The second step has the requests that need no account.
+# Ordinary workloads, and the limits that the security model guarantees. The second step has the requests that need no account.
 release_check_limits() {
   local -x BROLGA_TEST_FULL=1
   step external ./test/fault/resourcelimits -timeout 45m -skip '^(TestAmplification$|TestFilledNodeServesAndRestarts$|TestConcurrent)'

@@ -71,6 +71,8 @@ nav:
           - Installation: operate/install.md
           - Operations guide: operate/guide.md
           - Kubernetes: operate/kubernetes.md
+          - Gateway API: operate/gateway-api.md
+          - Strimzi's operators: operate/strimzi.md
           - Ports: operate/ports.md
           - Configuration: operate/configuration.md
           - Separate services: operate/services.md
@@ -79,11 +81,13 @@ nav:
           - Securing a running cluster: operate/secure-a-cluster.md
           - Rotating credentials: operate/credentials.md
           - Quotas: operate/quotas.md
+          - Encrypting the disks: operate/encryption-at-rest.md
       - Maintain it:
           - Monitoring and doctor: operate/monitoring.md
           - Notifications: operate/notifications.md
           - Upgrading: operate/upgrades.md
           - Adding and removing brokers: operate/balancing.md
+          - Queues in production: operate/queues.md
       - Store and copy:
           - Object stores: operate/object-stores.md
           - Tiered storage: operate/tiered-storage.md
@@ -95,21 +99,52 @@ nav:
           - Controller quorum: operate/quorum.md
   - Explanations:
       - Guarantees: explanation/guarantees.md
+      - Security model: explanation/security-model.md
       - Benchmarks: explanation/benchmarks.md
       - Compatibility: reference/compatibility.md
   - Reference:
-      - Client errors: reference/client-errors.md
-      - Commands: reference/cli.md
-      - Configuration keys: reference/configuration.md
-      - Service settings: reference/services.md
-      - Image variables: reference/image-variables.md
-      - Limits: reference/limits.md
-      - Metrics: reference/metrics.md
-      - Records and filters: reference/records.md
-      - Schema formats: reference/schema-formats.md
-      - Registry API: reference/schema-registry-api.md
-      - Proxy API: reference/http-proxy-api.md
-      - Table types: reference/table-types.md
+      - Clients and queues:
+          - Client errors: reference/client-errors.md
+          - Queues: reference/queues.md
+          - Late groups and streams groups: reference/groups.md
+          - Quotas: reference/quotas.md
+          - Test brokers: reference/test-brokers.md
+      - Tools:
+          - Commands: reference/cli.md
+          - How the commands behave: reference/command-behavior.md
+          - Connections: reference/connections.md
+          - Records and filters: reference/records.md
+          - Console: reference/console.md
+      - Settings:
+          - Configuration keys: reference/configuration.md
+          - Service settings: reference/services.md
+          - Image variables: reference/image-variables.md
+          - Helm chart: reference/helm-chart.md
+          - Limits: reference/limits.md
+          - Performance tuning: reference/performance.md
+      - Security:
+          - TLS and authentication: reference/authentication.md
+          - Who has access: reference/access.md
+          - Audit log: reference/audit-log.md
+          - AWS and Azure credentials: reference/cloud-credentials.md
+      - Monitoring:
+          - Metrics: reference/metrics.md
+          - When findings appear: reference/findings.md
+          - Notifications: reference/notifications.md
+      - Cluster and storage:
+          - Replicas: reference/replicas.md
+          - Controllers: reference/controllers.md
+          - Balancing: reference/balancing.md
+          - Tiered storage: reference/tiered-storage.md
+          - Backups: reference/backups.md
+          - Mirrors: reference/mirrors.md
+          - Takeover from Kafka: reference/takeover.md
+      - Schemas, HTTP and tables:
+          - Schema formats: reference/schema-formats.md
+          - Registry API: reference/schema-registry-api.md
+          - Proxy API: reference/http-proxy-api.md
+          - Table types: reference/table-types.md
+          - Table writers and views: reference/tables.md
   - Project:
       - Release notes: repository/CHANGELOG.md
       - Security policy: repository/SECURITY.md

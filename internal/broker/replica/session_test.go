@@ -97,7 +97,7 @@ func BenchmarkSessionCache(b *testing.B) {
 	})
 }
 
-// BenchmarkSharedLocks measures the other locks that partitions share, for internal/broker/replica/DESIGN.md.
+// BenchmarkSharedLocks measures the other locks that partitions share, for docs/reference/performance.md.
 func BenchmarkSharedLocks(b *testing.B) {
 	b.Run("topic lookup", func(b *testing.B) {
 		s := &Set{byID: map[wire.UUID]*Topic{}}

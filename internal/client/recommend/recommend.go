@@ -28,7 +28,7 @@ type Checker struct {
 const AllBrokers = -1
 
 // Check returns the recommendations for a cluster, critical ones first. Their remedies can be applied in that order. One is critical if the
-// setting can lose acknowledged records, or keeps clients from working. The names are stable; internal/client/monitor/DESIGN.md lists them.
+// setting can lose acknowledged records, or keeps clients from working. The names are stable; docs/reference/findings.md lists them.
 func (c Checker) Check(cluster *Cluster) []health.Finding {
 	run := check{Checker: c, Cluster: cluster}
 	run.checkTopics()

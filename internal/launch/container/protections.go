@@ -35,7 +35,7 @@ const (
 		"create topics, users and ACLs with BROLGA_APPLY"
 )
 
-// nodeRules returns the rules for a node, which internal/launch/container/DESIGN.md lists. The server itself checks Kafka's security keys.
+// nodeRules returns the rules for a node, which docs/reference/image-variables.md lists. The server itself checks Kafka's security keys.
 func nodeRules(kind Kind) []unappliedRule {
 	replacement := kind == ZooKeeperReplacement
 	return []unappliedRule{

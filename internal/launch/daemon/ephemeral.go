@@ -31,7 +31,7 @@ const (
 	parentPollInterval = 100 * time.Millisecond
 )
 
-// addresses is the JSON line that an ephemeral server prints when it is ready. embedded/DESIGN.md documents
+// addresses is the JSON line that an ephemeral server prints when it is ready. docs/reference/test-brokers.md documents
 // the fields, which test fixtures depend on.
 type addresses struct {
 	BootstrapServers  string            `json:"bootstrapServers"`

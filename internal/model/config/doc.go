@@ -5,6 +5,9 @@
 // Only ParseFile opens a file: elsewhere, callers pass a reader, or Sources for config.providers. The package stores nothing, and does not
 // translate environment variables into properties. Package kafkaui reads the settings of Kafka UI.
 //
+// Like Kafka, brolga logs and ignores unknown keys. A known key that provides security or durability and that brolga cannot apply, such as
+// a custom authorizer, prevents the start instead, because the operator would rely on a protection that does not exist.
+//
 // # Invariants
 //
 // The key tables match the pinned Kafka release, plus the keys specific to brolga; a test compares them with a

@@ -148,7 +148,7 @@ func serviceWithoutQuorum(brokers Brokers, degraded []Partition, partitionsKnown
 	unavailable := 0
 	for _, p := range degraded {
 		// Without a controller, a broker serves a replicated partition only if the ISR has a follower, and even acks=1 needs
-		// min.insync.replicas; see internal/broker/quorum/DESIGN.md.
+		// min.insync.replicas; see docs/reference/controllers.md.
 		requiredISR := max(2, min(p.MinISR, len(p.Replicas)))
 		if p.Leader < 0 || len(p.ISR) < requiredISR {
 			unavailable++

@@ -46,12 +46,12 @@
   reason: A small batch must not be able to use much memory or CPU time.
 - name: quotas
   section: Clusters
-  brolga: Quotas throttle at an even rate, and [differ in other details](../../internal/model/quota/DESIGN.md#differences-from-kafka).
+  brolga: Quotas throttle at an even rate, and [differ in other details](quotas.md#differences-from-kafka).
   kafka: A throttled client runs in bursts.
   reason: Latency is steadier, and large batches are still delivered.
 - name: tiered-storage
   section: Clusters
-  brolga: Tiered storage has [its own format and rules](../../internal/storage/remote/DESIGN.md#differences-from-kafka).
+  brolga: Tiered storage has [its own format and rules](tiered-storage.md#differences-from-kafka).
   kafka: A plug-in defines the format.
   reason: It is built in.
 - name: backup
@@ -97,13 +97,13 @@
 
 - name: delegation-tokens
   section: Clusters
-  brolga: Delegation tokens have [limits and stricter expiry](../../internal/model/auth/DESIGN.md#delegation-tokens).
+  brolga: Delegation tokens have [limits and stricter expiry](authentication.md#delegation-tokens).
   kafka: Their number is unlimited.
   reason: An expired token must not keep a connection open.
 
 - name: deleted-users
   section: Clusters
-  brolga: Deleting a user's last SCRAM credential [closes its connections and removes its delegation tokens](../../internal/model/auth/DESIGN.md#deleting-a-user).
+  brolga: Deleting a user's last SCRAM credential [closes its connections and removes its delegation tokens](authentication.md#deleting-a-user).
   kafka: The connections stay open, and the tokens stay valid.
   reason: A deleted user must lose access.
 - name: dynamic-security-configs

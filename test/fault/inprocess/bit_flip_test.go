@@ -86,7 +86,7 @@ func (w *Workload) flipOne(m *Member) int {
 
 // uncheckable reports whether a byte belongs to the base offset or leader epoch of the last
 // batch. These are not covered by the CRC, and no batch follows that would contradict them.
-// internal/broker/replica/DESIGN.md explains the consequences.
+// docs/reference/replicas.md explains the consequences.
 func uncheckable(b []byte, at int) bool {
 	last := 0
 	for next := 0; next+batch.HeaderSize <= len(b); next += 12 + int(binary.BigEndian.Uint32(b[next+8:])) {

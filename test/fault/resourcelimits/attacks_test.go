@@ -212,7 +212,7 @@ func floods(template *node) map[string]scenario {
 		all["flood_"+target.name] = func(n *node) attack {
 			user := "tenant"
 			if target.key == wire.APIKeyCreateTopics || target.key == wire.APIKeyCreatePartitions {
-				user = stranger // partitions are not divided among users; see SECURITY.md
+				user = stranger // partitions are not divided among users; see docs/explanation/security-model.md
 			}
 			target.prepare(n, user)
 			req, version := n.worstRequest(target, user)

@@ -17,7 +17,7 @@
 //	make test PKG=test/fault/resourcelimits TAGS=integration                      # a sample
 //	BROLGA_TEST_FULL=1 make test PKG=test/fault/resourcelimits TAGS=integration   # every combination; needs Docker
 //
-// SECURITY.md does not guarantee that a node withstands a hostile authenticated user, so the search and the floods run in make explore.
+// brolga does not guarantee that a node withstands a hostile authenticated user, so the search and the floods run in make explore.
 // The parts limits and backstop of make release-check run the ordinary workloads, the guaranteed limits and the heap backstop.
 //
 // BROLGA_AMPLIFICATION_SEED selects other sizes, characters and regular expressions.

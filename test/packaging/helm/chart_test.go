@@ -222,7 +222,7 @@ func TestTableWritersGetTheirSharedSubjects(t *testing.T) {
 	}
 }
 
-// TestUsersPatternNamesAllUsersOfTheChart checks the users that deploy/helm/brolga/README.md exempts from deletion.
+// TestUsersPatternNamesAllUsersOfTheChart checks the users that docs/operate/strimzi.md exempts from deletion.
 func TestUsersPatternNamesAllUsersOfTheChart(t *testing.T) {
 	const values = `{"users": [{"name": "shop.eu"}], "schemaRegistry": {"enabled": true}, "provisioning": {
 		"acls": [{"principal": "User:*", "resource": "group", "name": "g", "operations": ["Read"]},

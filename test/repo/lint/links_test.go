@@ -50,6 +50,23 @@ func TestLinks(t *testing.T) {
 	}
 }
 
+// TestManualStandsAlone verifies that no page for users links into internal/ or to a design note, which the console and the packages lack.
+// The index does, for contributors.
+func TestManualStandsAlone(t *testing.T) {
+	for _, file := range tracked(t) {
+		isForUsers := strings.HasPrefix(file, "docs/") || file == "SECURITY.md" || file == "CHANGELOG.md"
+		if !isForUsers || path.Ext(file) != ".md" || file == "docs/README.md" {
+			continue
+		}
+		for _, m := range markdownLink.FindAllStringSubmatch(readTracked(t, file), -1) {
+			target := path.Join(path.Dir(file), m[1])
+			if strings.HasPrefix(target, "internal/") || strings.Contains(target, "DESIGN.md") {
+				t.Errorf("%s links to %s; move what users need from there into docs/", file, m[1])
+			}
+		}
+	}
+}
+
 // TestNamedFilesExist verifies that every source file mentioned in a document exists, as does every document mentioned
 // in any file.
 func TestNamedFilesExist(t *testing.T) {

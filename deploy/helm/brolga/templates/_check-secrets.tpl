@@ -27,7 +27,7 @@ spec:
                 echo "The Secret $1 has been $2 since this revision, so a rollback would undo a rotation of credentials."
                 echo "Cancel the rollback with this command, and use helm upgrade to restore earlier values:"
                 echo "  kubectl delete secret -n {{ .root.Release.Namespace }} -l owner=helm,name={{ .root.Release.Name }},status=pending-rollback"
-                echo "If the Secret was deleted by mistake, read Rollbacks in deploy/helm/brolga/README.md first."
+                echo "If the Secret was deleted by mistake, read Rollbacks in docs/reference/helm-chart.md first."
                 exit 1
               }
               {{- range $i, $name := $names }}

@@ -20,7 +20,7 @@ type Nodes interface {
 	Restart(ctx context.Context, ids ...int) error
 }
 
-// command is a line of the control protocol, which embedded/DESIGN.md describes.
+// command is a line of the control protocol, which docs/reference/test-brokers.md describes.
 type command struct {
 	Op    string          `json:"op"`
 	ID    int             `json:"id"`
