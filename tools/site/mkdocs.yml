@@ -106,7 +106,7 @@ nav:
       - Clients and queues:
           - Client errors: reference/client-errors.md
           - Queues: reference/queues.md
-          - Late groups and streams groups: reference/groups.md
+          - Groups: reference/groups.md
           - Quotas: reference/quotas.md
           - Test brokers: reference/test-brokers.md
       - Tools:
