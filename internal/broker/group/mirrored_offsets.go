@@ -133,7 +133,7 @@ func (c *Coordinator) storeMirroredStarts(req *MirroredOffsets) (skipped string,
 		return skipped, nil
 	case wire.NonEmptyGroup:
 		return fmt.Sprintf("the share group has members in this cluster, so it is not moved, and would skip %s unless it has "+
-			"processed them here; to recover them, stop its members and run %s",
+			"processed them here, or starts at the earliest offset and repeats all jobs; to recover them, stop its members and run %s",
 			wording.Count(int(jobs), "job"), strings.Join(commands, " && ")), nil
 	case wire.GroupIdNotFound:
 		return otherGroupType, nil
