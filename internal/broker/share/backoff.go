@@ -20,7 +20,11 @@ func jitter(waitMs, seed int64) int64 {
 	return waitMs - int64((uint64(seed)*goldenRatio>>32)%uint64(waitMs/5+1))
 }
 
-// retry handles records that were released. They wait for the backoff, unless this was their last delivery or their member has left.
+// departureWaitMs replaces a longer backoff if a record's member has left. The members of one process usually leave together, and one whose
+// connection is about to close would otherwise take the record and use another attempt.
+const departureWaitMs = 250
+
+// retry handles records that were released. They wait for the backoff, unless this was their last delivery.
 func (r *records) retry(s *offsetRange, nowMs int64, p policy, how ending) {
 	s.ending = how
 	if r.keys != nil && p.retryMs > 0 {
@@ -34,9 +38,12 @@ func (r *records) retry(s *offsetRange, nowMs int64, p policy, how ending) {
 	switch {
 	case s.state != available:
 		r.countIfDropped(s)
-	case p.backoffMs > 0 && how != disconnected:
+	case p.backoffMs > 0:
 		s.state = waiting
 		s.deadlineMs = nowMs + jitter(p.backoff(s.count), nowMs+s.first)
+		if how == disconnected {
+			s.deadlineMs = min(s.deadlineMs, nowMs+departureWaitMs)
+		}
 		r.deadlineMs = min(r.deadlineMs, s.deadlineMs)
 	}
 }

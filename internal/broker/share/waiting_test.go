@@ -100,7 +100,7 @@ func TestJitterSpreadsWaits(t *testing.T) {
 	}
 }
 
-func TestDepartingMemberDoesNotDelayItsRecords(t *testing.T) {
+func TestRecordsOfADepartingMemberSkipTheBackoff(t *testing.T) {
 	for name, depart := range map[string]func(*consumer){
 		"close":      func(c *consumer) { _ = c.close() },
 		"disconnect": func(c *consumer) { c.w.l.Disconnected(c) },
@@ -121,10 +121,27 @@ func TestDepartingMemberDoesNotDelayItsRecords(t *testing.T) {
 				a := w.waiter("a")
 				a.receives("0-1:1 ", 0, 0)
 				depart(a)
-				w.waiter("b").receives("0-1:2 ", 0, 0)
+				w.waiter("b").receives("0-1:2 ", 0, departureWaitMs*time.Millisecond)
 			})
 		})
 	}
+}
+
+// The connections of a process that has crashed close one after the other, and its idle members have fetches waiting.
+func TestCrashOfSeveralMembersUsesOneAttempt(t *testing.T) {
+	withLeader(t, func(w *leaderEnv) {
+		w.c.BackoffMs = 1000
+		w.produce(1)
+		busy, idle := w.waiter("busy"), w.consumer("idle")
+		busy.receives("0-0:1 ", 0, 0)
+
+		w.l.Disconnected(busy)
+		idle.wait = 50 * time.Millisecond
+		w.expect(idle.poll(), "")
+		w.l.Disconnected(idle)
+
+		w.waiter("survivor").receives("0-0:2 ", 0, departureWaitMs*time.Millisecond)
+	})
 }
 
 func TestBackoffOutlastsTheMembersButNotTheLeader(t *testing.T) {
