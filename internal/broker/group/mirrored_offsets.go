@@ -132,8 +132,8 @@ func (c *Coordinator) storeMirroredStarts(req *MirroredOffsets) (skipped string,
 	case wire.None:
 		return skipped, nil
 	case wire.NonEmptyGroup:
-		return fmt.Sprintf("the share group has members in this cluster, so it is not moved, and would skip %s unless it has "+
-			"processed them here, or starts at the earliest offset and repeats all jobs; to recover them, stop its members and run %s",
+		return fmt.Sprintf("the share group has members in this cluster, so it is not moved, and may skip %s or get finished "+
+			"ones again; to correct its position, stop its members and run %s",
 			wording.Count(int(jobs), "job"), strings.Join(commands, " && ")), nil
 	case wire.GroupIdNotFound:
 		return otherGroupType, nil

@@ -61,13 +61,13 @@ var reportRemedies = []remedy{
 	},
 	{
 		name: "recover the jobs of a share group that had members", records: "0:a 1:b", offset: 1, whole: true,
-		advice: []string{"to recover them, stop its members and run %s", "brolga group reset-offsets %s --topic %s:%d --to-offset %d"},
+		advice: []string{"to correct its position, stop its members and run %s", "brolga group reset-offsets %s --topic %s:%d --to-offset %d"},
 		follow: func(s *scene) {
 			s.source.setStart("workers", "t", 1)
 			s.dest.setStart("workers", "t", 2)
 			member := &kmsg.ShareGroupHeartbeatRequest{GroupID: "workers", MemberID: "m", SubscribedTopicNames: []string{"t"}}
 			s.dest.request(s.dest.client, member, `"ErrorCode":0`)
-			const named = "topic t: group workers: the share group has members.* would skip 1 job "
+			const named = "topic t: group workers: the share group has members.* may skip 1 job "
 			s.see(s.dest, previewM, named)
 			s.see(s.dest, promoteT+" --dry-run", named)
 			check(s.T, s.source.Close())
