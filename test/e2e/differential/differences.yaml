@@ -873,7 +873,7 @@
     - {field: 'DescribeShareGroupOffsets\..*\.StartOffset', history: '(?s)LowWatermark:.*AlterShareGroupOffsets'}
 - name: retry-backoff
   section: Share groups
-  brolga: A released record [waits](../use/share-groups.md#retry-backoff) for a second, and longer after each attempt. `group.share.retry.backoff.ms=0` restores Kafka's behavior.
+  brolga: A released record [waits](../use/share-groups.md#retry-backoff) for a second, and longer after each attempt. That of a member that has left waits up to 250 ms. `group.share.retry.backoff.ms=0` restores Kafka's behavior.
   kafka: It is available at once.
   reason: A brief outage would use up all attempts.
   patterns: # the test sets Kafka's value, which makes the config visible
