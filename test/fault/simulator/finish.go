@@ -50,6 +50,20 @@ func (w *simulation) heal() {
 	}
 }
 
+// awaitRecovery reports whether everything has finished within healLimit. A key advances by one record per poll, so a backlog with key
+// order can take longer. The limit therefore starts again as long as further records complete.
+func (w *simulation) awaitRecovery() bool {
+	for {
+		before := w.shared.order.completed()
+		if w.await(healLimit, func() bool { return w.unfinished() == "" }) {
+			return true
+		}
+		if w.shared.order.completed() == before {
+			return false
+		}
+	}
+}
+
 // finish ends all faults, waits until everything is in sync, reads all records and runs the
 // checkers.
 func (w *simulation) finish() {
@@ -57,7 +71,7 @@ func (w *simulation) finish() {
 	// Remote reads take time, during which a retried batch may be committed to a partition that has already been read. The
 	// final read therefore continues until a pass completes instantly.
 	for positions := map[readerOf]int64{}; ; {
-		if !w.await(healLimit, func() bool { return w.unfinished() == "" }) {
+		if !w.awaitRecovery() {
 			w.fail("I24 liveness: not recovered %v after all faults ended: %s", healLimit, w.unfinished())
 			return
 		}

@@ -64,6 +64,14 @@ func (o *keyOrder) complete(at history.Partition, first, last int64) {
 	}
 }
 
+// completed returns the number of records that are stored as complete. It is 0 without key order.
+func (o *keyOrder) completed() (count int) {
+	for _, offsets := range o.stored {
+		count += len(offsets)
+	}
+	return count
+}
+
 // watchedStates reports what the coordinators have confirmed to a leader. A write whose response was lost shows in the next leader's read.
 type watchedStates struct {
 	share.StateStore
