@@ -285,7 +285,8 @@ type api struct {
 }
 
 var description = sync.OnceValue(func() *api {
-	a := &api{text: must(os.ReadFile("../../../docs/reference/http-proxy-openapi.json")), mux: http.NewServeMux(), compiler: jsonschema.NewCompiler()}
+	text := must(os.ReadFile("../../../docs/reference/http-proxy-openapi.json"))
+	a := &api{text: text, mux: http.NewServeMux(), compiler: jsonschema.NewCompiler()}
 	a.succeeded = map[string]bool{}
 	must(0, a.compiler.AddResource("openapi.json", must(jsonschema.UnmarshalJSON(bytes.NewReader(a.text)))))
 	for _, route := range a.routes() {
